@@ -21,6 +21,10 @@ WHOLE_SYSTEM, WEBSITE = "whole system", "website"
 _LAST_CHECK_S = 2.0  # how long a store is still polled if its limit has already passed
 
 
+class PodsLostAtOnce:
+    """Marks a scenario in which a workload's pod has crashed, or all its pods were lost. No `Deletion` times those."""
+
+
 def assert_fully_recovered(world: World, name: str, limit: float) -> None:
     """Raise Broken unless the named target is healthy, with all its replicas, within `limit` seconds.
 
@@ -108,5 +112,7 @@ def _assert_pods_recovered(world: World, name: str, limit: float) -> None:
     elif deletion and deletion.part == name:
         replacement.assert_replaced(world, name, limit)
         replacement.assert_all_replicas(world, name)
+    elif world.things.find(PodsLostAtOnce):
+        replacement.await_all_replicas(world, name, max(0.0, limit - _seconds_since_last_fault(world)))
     else:
         replacement.await_all_replicas(world, name, limit)

@@ -69,6 +69,23 @@ def assert_error_rate_below(world: World, percent: Decimal) -> None:
             raise Broken(f"The error rate was exactly {percent} %, and not below it: {counts}.")
 
 
+def require_all_failures_counted(traffic: Traffic, first_fault_at: float) -> None:
+    """Raise Unknown if requests failed after the scenario's first fault, but were counted only from a later one.
+
+    `first_fault_at` is on the runner's clock.
+    """
+    counted_since = traffic.step_results.gaps_judged_since
+    if counted_since is None:
+        return
+    uncounted = 0
+    for attempt in traffic.attempts(*traffic.endpoint_probes):
+        if attempt.failed and attempt.end < counted_since and traffic.run.to_suite_time(attempt.end) >= first_fault_at:
+            uncounted += 1
+    if uncounted:
+        summary = f"This step judges the latest fault, but {uncounted} of the requests failed after an earlier one."
+        raise Unknown(Explanation(summary, remedies=["Write a scenario for each fault."]))
+
+
 def only_reads(traffic: Traffic) -> bool:
     """Return whether the traffic is known to write nothing that could be read back."""
     return isinstance(traffic, PageTraffic) or (isinstance(traffic, JourneyTraffic) and not traffic.records)

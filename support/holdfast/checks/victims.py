@@ -12,7 +12,7 @@ from holdfast.checks import cold_start, dependencies, failure_domains, maintenan
 from holdfast.checks.autoscaler import manual_scaling
 from holdfast.checks.autoscaler.autoscaler import autoscaled_workload
 from holdfast.checks.autoscaler.manual_scaling import WrongSize
-from holdfast.checks.full_recovery import WEBSITE
+from holdfast.checks.full_recovery import WEBSITE, PodsLostAtOnce
 from holdfast.checks.web.reach.proof import pods_with_traffic
 from holdfast.checks.workloads import hung_pod, replacement, rollout
 from holdfast.faults import means
@@ -145,6 +145,7 @@ def _lose_at_once(world: World, pods_by_workload: Mapping[Workload, Sequence[Pod
     fault = simultaneous_loss(pods_by_workload, loss)
     replacement.start_counting_requests(world)
     inject_workload_fault(world, fault, list(chain.from_iterable(pods_by_workload.values())))
+    world.things.put(PodsLostAtOnce())
 
 
 def hang_pod(world: World, hit: Hit) -> hung_pod.HungPod:

@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from dataclasses import replace
 from functools import partial
+from math import inf
 from typing import Any
 
 from holdfast.base.errors import Unknown
@@ -101,6 +102,10 @@ def _run_with_stream(world: World, plan: TrafficPlan, planned: PlannedStep, run:
         if planned.role in (Role.REQUESTS, Role.DATA):
             _collect_evidence(world, plan, planned)
         run()
+        has_several_faults = len(plan.before(planned).with_role(Role.FAULT)) > 1
+        if planned.role is Role.REQUESTS and has_several_faults and not plan.is_released:
+            first_fault_at = min((fault.started_at for fault in injector(world).injected), default=inf)
+            outcomes.require_all_failures_counted(world.traffic, first_fault_at)
 
 
 def _run_fault(world: World, rest: TrafficPlan, run: Callable[[], None]) -> None:

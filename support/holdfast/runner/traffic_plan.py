@@ -147,9 +147,16 @@ class TrafficPlan:
         checks_all_data = any(step.stream == EVERY_STREAM for step in self.with_role(Role.DATA))
         for fault in self.with_role(Role.FAULT):
             lacks_traffic = not self.given_streams and (bool(judging) or fault.needs_traffic)
-            if lacks_traffic or (checks_all_data and not self.customers_may_write):
+            if lacks_traffic or (checks_all_data and not self._customers_may_write_to(fault)):
                 nouns.append(fault.store)
         return [noun for noun in dict.fromkeys(nouns) if noun and noun not in self.given_streams]
+
+    def _customers_may_write_to(self, fault: PlannedStep) -> bool:
+        """Return whether the website's traffic may write to the store that a fault hits."""
+        if not self.customers_may_write:
+            return False
+        name = fault.victim.store_name if fault.victim else ""
+        return not name or name in self.profile.site.uses
 
     @property
     def customers_may_write(self) -> bool:
@@ -208,7 +215,15 @@ def _plan_step(step: Any, profile: Profile) -> PlannedStep:
     if stream == _ITS_STORE:
         samples_roles = "role" in arguments and noun == CACHE  # a cache's second primary is found without writes
         return PlannedStep(step, role if noun and not samples_roles else Role.NONE, noun, arguments)
+    is_reworded = readings[0].text != step.name
+    if stream == EVERY_STREAM and role is not Role.DATA and is_reworded and _mentions_website(step):
+        stream = CUSTOMERS  # "the site stays up" is read as "no requests fail", but says whose requests
     return PlannedStep(step, role, stream, arguments)
+
+
+def _mentions_website(step: Any) -> bool:
+    """Return whether the author's words are about the website or its customers."""
+    return bool(registry.translator and registry.translator.mentions_website(step.name))
 
 
 def _store_of_step_file(file: str) -> str:
@@ -295,15 +310,21 @@ def _why_no_evidence(plan: TrafficPlan, step: PlannedStep) -> str:
             remedy += ' Without a fault, use "When customers are using the website for 1 minute".'
         return f"judges a fault, and there is none. {remedy}"
 
-    is_released = is_defined_without_new_wordings(step.step, registry)  # so it may be relied on with other traffic
-    lacks_customers = step.stream == CUSTOMERS and CUSTOMERS not in earlier.given_streams
-    if lacks_customers and not (is_released and earlier.given_streams):
+    hits_only_website = all(not fault.store and _mentions_website(fault.step) for fault in faults)
+    needs_customers = step.stream == CUSTOMERS or (step.stream == EVERY_STREAM and hits_only_website)
+    if needs_customers and CUSTOMERS not in earlier.given_streams:
         return f"needs traffic to the website. {_ADD_CUSTOMERS}"
     streams = [*plan.given_streams, *plan.added_streams]
     if not streams:
         return f'needs traffic. {_ADD_CUSTOMERS} Or add "Given data is being saved in the database all the time".'
-    if is_released:
+    if is_defined_without_new_wordings(step.step, registry):
         return ""
+    involved = [*plan.given_streams, *(fault.store for fault in faults)]
+    if step.role is Role.DATA and step.store and step.store not in involved:
+        return (
+            f"would check only holdfast's own writes to the {step.store}, which the fault does not name. "
+            f'Write "no data is lost", or add "Given data is being saved in the {step.store} all the time".'
+        )
     if step.role is Role.DATA and streams == [CUSTOMERS] and not plan.customers_may_write:
         return f"would prove nothing, because nothing is written. {HOW_TO_WRITE}"
     if step.role is Role.ELECTION:

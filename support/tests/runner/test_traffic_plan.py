@@ -11,7 +11,7 @@ import pytest
 from behave.parser import parse_feature
 
 from holdfast.base.errors import Broken, Unknown
-from holdfast.checks import outcomes, shared_incidents
+from holdfast.checks import full_recovery, outcomes, shared_incidents
 from holdfast.checks.web.visitors import PageTraffic
 from holdfast.checks.workloads.replacement import SampleStart
 from holdfast.commands.profile_check.fault_plan.listing import scope_of
@@ -73,6 +73,7 @@ def test_the_table_names_only_step_functions_that_exist() -> None:
         ([BROWSING, WRITING, CRASH, BACK], [], ["customers"]),
         ([WRITING, BROWSING, CRASH, ACCEPTS], [], ["database"]),
         ([BROWSING, WRITING, DEPLOY, NO_ERRORS], [], ["customers", "database"]),
+        ([BROWSING, WRITING, CRASH, "Then users see no errors"], [], ["customers"]),
         ([CRASH, NO_ERRORS], ["database"], ["database"]),
         ([CRASH, "Then the database is healthy again within 60 seconds"], ["database"], ["database"]),
     ],
@@ -91,6 +92,11 @@ def test_the_last_step_judges_the_traffic_that_it_names(steps: list[str], added:
         ([BROWSING, NO_ERRORS], "Add a When step"),
         ([CRASH, BACK], "Given customers are using the website"),
         ([DEPLOY, NO_ERRORS], "Given customers are using the website"),
+        ([WRITING, CRASH, "Then the website stays up"], "needs traffic to the website"),
+        ([CRASH, "Then the site is down for less than 5s"], "needs traffic to the website"),
+        ([WRITING, CRASH, BACK], "needs traffic to the website"),
+        ([WRITING, "When all website pods are killed", NO_ERRORS], "needs traffic to the website"),
+        ([BROWSING, DEPLOY, "Then the database has lost no data"], "only holdfast's own writes"),
         ([BROWSING, DEPLOY, NO_LOSS], "nothing is written"),
         ([BROWSING, DEPLOY, ELECTED], "needs a fault in the primary"),
         ([BROWSING, DEPLOY, NO_ERRORS, CRASH, NO_ERRORS], "a scenario for each fault"),
@@ -112,6 +118,33 @@ def test_one_of_several_databases_must_be_named_and_is_then_meant_by_earlier_ste
     world = world_of(FakeApi(), TWO_DATABASES, "")
     planned_steps.run_step(world, scenario, scenario.steps[0], mock.Mock())
     assert world.installation.database.name == "stock"
+
+
+@pytest.mark.parametrize(("store", "added"), [("orders", []), ("stock", ["database"])])
+def test_the_customers_writes_say_nothing_about_a_store_that_they_do_not_use(store: str, added: list[str]) -> None:
+    site = mock.Mock(uses=["orders"], has_write=True)
+    profile = TWO_DATABASES.model_copy(update={"web": {"shop": site}})
+    scenario = scenario_of(BROWSING, f'When the leading database "{store}" crashes', NO_LOSS)
+    assert plan_of(scenario, profile).added_streams == added
+
+
+def test_requests_that_failed_after_an_earlier_fault_are_not_overlooked() -> None:
+    traffic = failover(attempts(SALES, away=5.0)).traffic
+    outcomes.require_all_failures_counted(traffic, FAULT)
+    traffic.step_results.gaps_judged_since = FAULT
+    outcomes.require_all_failures_counted(traffic, FAULT)
+    traffic.step_results.gaps_judged_since = FAULT + 20
+    with pytest.raises(Unknown, match="after an earlier one"):
+        outcomes.require_all_failures_counted(traffic, FAULT)
+
+
+def test_the_time_to_be_healthy_again_counts_from_the_crash(monkeypatch: pytest.MonkeyPatch) -> None:
+    world = world_of(FakeApi(), PROFILE, "")
+    world.things.put(full_recovery.PodsLostAtOnce())
+    monkeypatch.setattr(full_recovery, "_seconds_since_last_fault", lambda _: 25.0)
+    with mock.patch.object(full_recovery.replacement, "await_all_replicas") as wait:
+        full_recovery.assert_fully_recovered(world, "website", 30.0)
+    wait.assert_called_with(world, mock.ANY, 5.0)
 
 
 def test_each_stream_keeps_its_own_state_and_gets_the_incident() -> None:

@@ -280,7 +280,7 @@ given:
     [the | some] <users> [is | keep~] [<always>] (use~ | access~ | [active] on) <the> <service> [<always>]
     <the> <service> [is] (receive~/get~/serve~/handle~/has | under) [steady | constant | normal] traffic/requests/load
     <the> <service> is (in use | used | serving <users>)
-    [there is] [steady | constant | continuous | normal] [<users>] traffic [is flowing/running] [on/to/against <the> <service>]
+    [there is] [steady | constant | continuous | normal] [<users>] traffic [is flowing/running] [on/to <the> <service>]
     (<users> | <we>) [is | keep~] send~/make~ requests/traffic [to <the> <service>] [<always>]
     requests/traffic is [<always>] sent to <the> <service> [<always>]
   several customers have signed in: "[some | several] <users> is/has signed/logged in"
