@@ -38,7 +38,7 @@ accounts/logging_in.feature:
       name: Whoever renews a session too often from one address must come back later -- @1.3 What is counted
       row:
         tries: renews a session
-    A forged network address gives no further attempts:
+    A stranger cannot avoid the limit with forged network addresses:
       name: A forged sender address gives no further attempts
 accounts/privacy_and_rights.feature:
   feature:
@@ -134,6 +134,8 @@ models/deploying.feature:
       name: Only whoever has ordered the work can cancel it, and only once
     A finished workflow cannot be cancelled:
       name: Finished work cannot be cancelled
+    The operator cannot remove anything that a running model needs:
+      name: Nothing can be removed that a running model needs
     Nobody can continue the form of somebody else:
       name: Nobody can go on with the form of somebody else
     All parts list the same models after a removal, a success and a failure:
@@ -183,12 +185,16 @@ models/models_and_clusters.feature:
 models/questions_and_usage.feature:
   rules:
     Only a valid API key opens the models of a project: Only a valid access key opens the models of a project
+    Every question is answered or refused, and its result is recorded: Every question is answered or refused, and recorded as it was
   steps:
     every valid question is answered by the right model: every good question is answered by the right model
     each of these requests is refused because the caller has no valid key for the model: each of these requests is refused because no key opens that model
     the customer revokes an API key: the customer revokes an access key
     the customer lets an API key expire: the customer lets an access key expire
     the usage totals are the sums of the single records: the totals are the sums of the single records
+  scenarios:
+    A question without the right key does not reach the model, and is not recorded:
+      name: A question without the right key neither reaches the model nor is recorded
 surviving/crashes_and_releases.feature:
   rules:
     A workflow finishes although the cluster service, which runs it, crashes: Work is finished although the service that does it crashes
@@ -236,7 +242,7 @@ surviving/crashes_and_releases.feature:
       name: A failed model is cleaned up although the cluster service is lost meanwhile
     A model is removed although the cluster service is killed meanwhile:
       name: A model is removed although the cluster service is lost meanwhile
-    No answer is cut off when pods are shut down:
+    Every answer is complete when pods are shut down:
       name: No answer is cut off when instances are shut down
     Questions are answered again soon after a pod of the gateway is killed:
       name: Questions are answered again soon after an instance of the gateway is killed
@@ -261,6 +267,8 @@ surviving/load.feature:
       name: Of two models with one name exactly one is deployed
     Only one of two cloud models with the same name is added:
       name: Of two cloud models with one name exactly one is added
+    At twenty questions a second, almost every answer comes within half a second:
+      name: Almost all of twenty questions a second are answered within half a second
 surviving/outages.feature:
   steps:
     every customer who was not served was told within 5 seconds that the database is down: every customer who was not served was told within 5 seconds that the database is away
@@ -282,7 +290,7 @@ surviving/readiness.feature:
   scenarios:
     Every part of the platform answers a real request:
       name: Every part of the platform does a piece of its real work
-    The health check names both of two failing parts:
+    When two parts fail, the health check names both:
       name: Two parts that do no work are both named
 surviving/services_together.feature:
   rules:
@@ -361,3 +369,5 @@ surviving/services_together.feature:
       name: No step is lost when the record of the work is locked -- @1.2 The application is away, or cannot write
       row:
         failure: the record of the work is locked
+    Unreadable messages do not delay other messages:
+      name: Unreadable messages hold up no others

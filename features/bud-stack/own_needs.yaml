@@ -25,7 +25,7 @@ models/deploying.feature:
   Only the person who started a workflow can cancel it, and only once: [clusters, example_models]
   A finished workflow cannot be cancelled: [clusters]
   A removed model stops answering, and its past usage is still shown: [clusters, example_models]
-  Nothing can be removed that a running model needs: [clusters, example_models]
+  The operator cannot remove anything that a running model needs: [clusters, example_models]
   Messages that come again or late change nothing: [clusters, example_models, redis_streams]
   A step that does not belong to the form is refused: [example_models, refusal_codes]
   Nobody can continue the form of somebody else: [example_models]
@@ -43,7 +43,7 @@ models/models_and_clusters.feature:
 models/questions_and_usage.feature:
   A new customer asks a model a question, and sees the usage: [clusters, platform_tables, example_models]
   Two models on two new clusters answer and count their own questions: [clusters, platform_tables, example_models, internal_routes]
-  A question without the right key neither reaches the model nor is recorded: [clusters, platform_tables, example_models]
+  A question without the right key does not reach the model, and is not recorded: [clusters, platform_tables, example_models]
   A revoked key stops working within five seconds: [clusters, platform_tables, example_models]
   An expired key stops working within five seconds: [clusters, fault_account, platform_tables, example_models]
   A question that cannot be answered gets a clear error in time: [clusters, platform_tables, example_models, refusal_codes]
@@ -53,7 +53,7 @@ surviving/crashes_and_releases.feature:
   The workflow for <a cluster or model> finishes although the cluster service is killed at <a stage>: [clusters, platform_tables, example_models, internal_routes]
   A failed model is cleaned up although the cluster service is killed meanwhile: [clusters, platform_tables, example_models]
   A model is removed although the cluster service is killed meanwhile: [clusters, platform_tables, example_models]
-  No answer is cut off when pods are shut down: [clusters, platform_tables, example_models]
+  Every answer is complete when pods are shut down: [clusters, platform_tables, example_models]
   Questions are answered again soon after a pod of the gateway is killed: [clusters, platform_tables, example_models]
   New versions of application and gateway are deployed while customers ask questions: [clusters, platform_tables, example_models]
   An application that cannot start never replaces one that works: [clusters, platform_tables, example_models]
@@ -64,7 +64,7 @@ surviving/load.feature:
   every scenario: [platform_tables, example_models]
   Five models are deployed at the same moment: [clusters, internal_routes]
   Only one of two models with the same name is deployed: [clusters, internal_routes]
-  Almost all of twenty questions a second are answered within half a second: [clusters]
+  At twenty questions a second, almost every answer comes within half a second: [clusters]
   A model for twice as many users answers clearly more questions: [clusters]
 
 surviving/outages.feature:
@@ -75,7 +75,7 @@ surviving/outages.feature:
 
 surviving/readiness.feature:
   Every part of the platform answers a real request: [example_models, internal_routes]
-  The health check names both of two failing parts: [example_models, internal_routes]
+  When two parts fail, the health check names both: [example_models, internal_routes]
   Every sidecar is healthy, has its components, and shares stored values: [dapr]
 
 surviving/services_together.feature:
@@ -86,4 +86,4 @@ surviving/services_together.feature:
   Questions are answered, and recorded later, when <a service or table> is <stopped or locked>: [clusters, fault_account]
   No progress message is lost when <the application or its record> is <stopped or locked>: [clusters, fault_account, internal_routes]
   Unreadable messages are set aside, and change nothing: [redis_streams]
-  Unreadable messages hold up no others: [clusters, redis_streams]
+  Unreadable messages do not delay other messages: [clusters, redis_streams]

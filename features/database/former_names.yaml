@@ -97,7 +97,7 @@ outside_the_cluster.feature:
       name: The address of the database leads to its leader
     No setting of the database puts confirmed data at risk:
       line: 16
-    Writes resume and nothing is lost when the provider fails the database over:
+    Writes resume and nothing is lost in a failover by the database provider:
       name: Saving goes on and nothing is lost when the provider fails the database over
       line: 25
 without_a_leader.feature:

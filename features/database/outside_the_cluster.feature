@@ -21,7 +21,7 @@ Feature: Any database that a provider runs
   Rule: After the provider's failover, data can be saved again in time, and no confirmed data is lost
 
     @failover @DB-113 @critical @disruptive @needs.database.fail_over
-    Scenario: Writes resume and nothing is lost when the provider fails the database over
+    Scenario: Writes resume and nothing is lost in a failover by the database provider
       The profile sets the time limit. The failover is real, and cannot be undone.
 
       Given data is being saved in the database all the time

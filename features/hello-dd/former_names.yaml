@@ -52,6 +52,9 @@ operating/readiness.feature:
     Every internal address leads to pods that work:
       name: Every address leads to services that work
 selling/orders.feature:
+  rules:
+    A confirmed order has the right total, and reserves exactly the ordered pieces: A confirmed order has the right total, and exactly its pieces are reserved
+    A customer pays the listed price, and can buy only what is in stock: An order for an existing product costs its price, and takes only what is in stock
   steps:
     the order is refused because only 10 pieces are left: it is refused because only 10 pieces are left
     the other sales are refused because too little is in stock: everybody else is told that too few are left

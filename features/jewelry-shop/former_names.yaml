@@ -38,6 +38,8 @@ operating/platform_readiness.feature:
       name: The front finds the application at its internal address
 operating/protected_data.feature:
   scenarios:
+    Unknown programs outside the system cannot get in, even with a false identity:
+      name: Unknown programs outside the system cannot get in, not even in disguise
     Every database and cache server keeps its data on its own disk:
       name: The data of every database and cache server lies on its own disk
 operating/resource_limits_and_settings.feature:
@@ -248,6 +250,18 @@ selling/tenant_isolation.feature:
       name: Nobody can change the stock of a ring of another shop, even with its number -- @1.3 Attempts
       row:
         attempt: change the stock of
+    Nobody can add a ring to the branch of another shop, under the name of either shop -- @1.1:
+      name: Nobody can add a ring to the branch of another shop, whoever is named as its owner -- @1.1 Parts of another shop
+    Nobody can add a ring to the branch of another shop, under the name of either shop -- @1.2:
+      name: Nobody can add a ring to the branch of another shop, whoever is named as its owner -- @1.2 Parts of another shop
+    Nobody can add a ring to the category of another shop, under the name of either shop -- @1.3:
+      name: Nobody can add a ring to the category of another shop, whoever is named as its owner -- @1.3 Parts of another shop
+    Nobody can add a ring to the category of another shop, under the name of either shop -- @1.4:
+      name: Nobody can add a ring to the category of another shop, whoever is named as its owner -- @1.4 Parts of another shop
+    Nobody can add a ring to the branch and category of another shop, under the name of either shop -- @1.5:
+      name: Nobody can add a ring to the branch and category of another shop, whoever is named as its owner -- @1.5 Parts of another shop
+    Nobody can add a ring to the branch and category of another shop, under the name of either shop -- @1.6:
+      name: Nobody can add a ring to the branch and category of another shop, whoever is named as its owner -- @1.6 Parts of another shop
     A suspended shop cannot do anything, while another shop keeps selling:
       name: A suspended shop cannot do anything, while its neighbour goes on selling
 surviving/automatic_cache_failover.feature:

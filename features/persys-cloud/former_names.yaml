@@ -107,11 +107,11 @@ ordering/capacity.feature:
     each of these requests is refused because no server has what the workload needs: it is refused because no server offers what it needs
     no order is lost, duplicated, or carried out although it was refused: no order is lost, doubled, or carried out although it was refused
   scenarios:
-    A workload that needs a label that only one server has runs on that server -- @1.1:
+    A workload that needs a label that only one server has runs on the server that fits -- @1.1:
       name: A workload for a label that only one server has is placed there -- @1.1 Needs
       row:
         need: a label that only one server has
-    A workload that needs a port that is free on only one server runs on that server -- @1.2:
+    A workload that needs a port that is free on only one server runs on the server that fits -- @1.2:
       name: A workload for a port that is free on only one server is placed there -- @1.2 Needs
       row:
         need: a port that is free on only one server
@@ -260,6 +260,11 @@ surviving/self_healing.feature:
     A program that always crashes is tried again only when its customer asks:
       name: A program that always ends is tried again only when its customer asks
 surviving/speed_under_load.feature:
+  rules:
+    A removed workload no longer uses memory or disk space: What was needed for a workload is free again afterwards
   steps:
     more than 95 % of the workloads of each kind run within 60 seconds: more than 95 % of each kind run within 60 seconds
     customers order 8 workloads from slow repositories at the same moment: customers order 8 slow repositories at the same moment
+  scenarios:
+    All requests are answered within five seconds, and almost all within one second:
+      name: No request takes five seconds, and hardly any takes one

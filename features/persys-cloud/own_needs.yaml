@@ -39,7 +39,7 @@ operating/trusted_connections.feature:
 
 ordering/capacity.feature:
   every scenario: [example_servers, answer_fields]
-  A workload that needs <a label or port> runs on that server: [several_servers, cloud_telemetry]
+  A workload that needs <a label or port> runs on the server that fits: [several_servers, cloud_telemetry]
   When many large orders arrive at once, only those that fit are accepted: [reserved_capacity]
   Equal workloads are spread over all servers, and counted: [several_servers, cloud_telemetry]
   A server that joins while customers order gets new workloads: [several_servers, cloud_telemetry]

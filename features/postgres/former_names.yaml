@@ -142,7 +142,7 @@ provider_failover.feature:
   steps:
     the database accepts writes again within the time that the profile allows: the database accepts new data again in the promised time
   scenarios:
-    Writes resume and nothing is lost when the provider fails the database over:
+    Writes resume and nothing is lost in a failover by the database provider:
       name: Saving goes on and nothing is lost when the provider fails the database over
 without_failover.feature:
   feature:

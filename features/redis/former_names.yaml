@@ -85,7 +85,7 @@ provider_failover.feature:
     the cache accepts writes again within the time that the profile allows: the cache accepts new data again in the promised time
     the cache is not empty and has no wrong data: the cache has no wrong data, and what it has lost is counted
   scenarios:
-    Writes resume when the provider fails the cache over:
+    Writes resume after a failover by the cache provider:
       name: Saving goes on when the provider fails the cache over
 without_failover.feature:
   feature:

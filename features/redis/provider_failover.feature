@@ -9,7 +9,7 @@ Feature: Failover of a cache by its provider
   Rule: After the provider's failover, data can be saved again in time
 
     @RD-112 @critical @disruptive
-    Scenario: Writes resume when the provider fails the cache over
+    Scenario: Writes resume after a failover by the cache provider
       The profile sets the time limit. The failover is real, and cannot be undone.
 
       Given data is being saved in the cache all the time

@@ -99,7 +99,7 @@ requirements:
   harm: none
 - id: DB-113
   capability: Provider's failover
-  title: After a failover by its provider, the database accepts writes again within the agreed time, and loses no confirmed write.
+  title: After a failover by its provider, the database accepts writes again within the profile's time limit, and loses no confirmed write.
   priority: P0
   evidence: >-
     after the team's `fail_over` command, a different server responds at the same address; clients write as in DB-102,

@@ -51,7 +51,7 @@ requirements:
   harm: none
 - id: HD-122
   capability: Product pages
-  title: Stock and price are looked up at the same time, so the customer waits only for the slower one.
+  title: Stock and price are requested at the same time, so the customer waits only for the slower one.
   source: "document, section 2, pattern 1 (parallel calls)"
   priority: P1
   evidence: the page's latency is measured with both calls delayed by 400 ms; the two calls overlap
@@ -382,7 +382,7 @@ requirements:
   source: "document, section 6 (structured logs; error, warn, correlation); section 4 (logs during the load); key verification point 8"
   priority: P1
   evidence: >-
-    every log line of every service has the agreed format; a failed order is logged as an error, and a rejected order or
+    every log line of every service has the required format; a failed order is logged as an error, and a rejected order or
     opened circuit breaker as a warning; all lines are searched for a recognisable customer, idempotency key and token,
     for all passwords, and for a marker that must be found
   limit: 0 lines of another form, 0 findings

@@ -23,7 +23,7 @@ requirements:
   harm: none
 - id: PG-110
   capability: Normal operation
-  title: In normal operation no replica is more than ten seconds behind, and the agreed backup exists.
+  title: In normal operation no replica is more than ten seconds behind, and a recent backup exists.
   priority: P2
   evidence: >-
     a newly acknowledged write is read from every replica; the time of the last successful backup is checked if the
@@ -173,7 +173,7 @@ requirements:
 # ------------------------------------------------------------------ Provider's failover
 - id: PG-115
   capability: Provider's failover
-  title: After a failover by its provider, the database accepts writes again within the agreed time, and loses no confirmed write.
+  title: After a failover by its provider, the database accepts writes again within the profile's time limit, and loses no confirmed write.
   priority: P0
   evidence: >-
     after the team's `fail_over` command, a different server responds at the same address; clients write as in PG-102,
@@ -184,7 +184,7 @@ requirements:
 # ------------------------------------------------------------------ Backups
 - id: PG-116
   capability: Backups
-  title: The backup can be restored within the agreed time, with no more than the agreed data loss.
+  title: The backup can be restored within the profile's limits for time and data loss.
   priority: P0
   evidence: >-
     the archive, as of one moment, is restored into an isolated server, which must accept a write; its rows are compared

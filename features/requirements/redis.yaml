@@ -127,7 +127,7 @@ requirements:
 # ------------------------------------------------------------------ Provider's failover
 - id: RD-112
   capability: Provider's failover
-  title: After a failover by its provider, the cache accepts writes again within the agreed time.
+  title: After a failover by its provider, the cache accepts writes again within the profile's time limit.
   priority: P0
   evidence: >-
     after the team's `fail_over` command, the server at the same address has a different run_id or role; clients write

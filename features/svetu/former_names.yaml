@@ -173,6 +173,8 @@ surviving/circuit_breaker.feature:
         do: change a listing of somebody else
         reason: only the seller may change it
 surviving/crashes_and_releases.feature:
+  rules:
+    No confirmed listing is lost when a database stops: No confirmed listing is lost with a database
   steps:
     a pod of the monolith is killed without warning: an instance of the monolith is killed without warning
     everything that was confirmed to customers is stored exactly once: everything that was confirmed to them is there exactly once
@@ -231,7 +233,7 @@ surviving/failing_listings_service.feature:
   scenarios:
     No request fails while the listings service is down, and it is used again when it is back:
       name: Nobody is turned away while the listings service is down, and it is used again when it is back
-    While the listings service hangs, its customers are delayed by less than a second, and no others:
+    While the listings service hangs, only its own customers are delayed, and by less than a second:
       name: While the listings service hangs, its customers lose less than a second, and all others nothing
     While both databases are down, customers are told to try again:
       name: While both databases are away customers are told to try again

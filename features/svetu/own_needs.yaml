@@ -40,7 +40,7 @@ surviving/crashes_and_releases.feature:
 
 surviving/failing_listings_service.feature:
   No request fails while the listings service is down, and it is used again when it is back: [copier, side_headers]
-  While the listings service hangs, its customers are delayed by less than a second, and no others: [copier, side_headers]
+  While the listings service hangs, only its own customers are delayed, and by less than a second: [copier, side_headers]
   A slow answer of the listings service is still used: [copier, side_headers, market_telemetry]
   An outage never looks like a missing listing or an empty search: [copier]
   A read that fails is tried three times within half a second: [copier, side_headers, market_telemetry]

@@ -2,7 +2,7 @@ Feature: A website that grows with the demand
 
   On some days many more customers come than usual. The website
   must then start more pods, and stop them again afterwards.
-  Too few pods cost customers, and idle pods cost money.
+  With too few pods customers leave, and idle pods cost money.
 
   Rule: The website grows with the demand, and shrinks again afterwards
 

@@ -1,7 +1,7 @@
 Feature: Logging in
 
-  A customer who logs in gets a session: a short-lived access token, and a refresh token that renews it.
-  A session opens the customer's models and bills, so it must work for no stranger, and must end on time.
+  A customer who logs in gets a session: a short-lived access token, and a refresh token that renews it. A session
+  gives access to the customer's models and bills. So it must never work for a stranger, and must end on time.
 
   Background:
     Given a customer has an account
@@ -35,7 +35,7 @@ Feature: Logging in
       But the same request is accepted with a genuine session
 
   Rule: Customers stay logged in for the promised time, and no longer
-    The shipped profile lists 1 minute for an access token, 3 for a session, and 30 for a remembered session.
+    The example profile lists 1 minute for an access token, 3 for a session, and 30 for a remembered session.
     @BS-124 @slow
     Scenario: Access token and session expire on time
       When the customer logs in twice, and asks once to be remembered
@@ -58,7 +58,7 @@ Feature: Logging in
 
     @BS-126 @critical
     Scenario Outline: A session ends everywhere when the customer <ends the session>
-      The request is for the customer's profile. The old session is tried again at the end,
+      The request opens the customer's account page. The old session is tried again at the end,
       because a new log-in must not bring it back.
 
       When the customer <ends the session>
@@ -77,7 +77,7 @@ Feature: Logging in
       Then the old session is refused everywhere within 1 second because nobody is logged in
 
   Rule: Repeated attempts are slowed down, and other customers notice nothing
-    The shipped profile allows 10 log-ins or 20 renewals in 10 seconds, and 3 sign-ups in 20 seconds.
+    The example profile allows 10 log-ins or 20 renewals in 10 seconds, and 3 sign-ups in 20 seconds.
     @BS-141
     Scenario Outline: A stranger who <repeats an action> too often from one network address must try again later
       When a stranger <repeats an action> once more than the limit allows from one network address
@@ -92,13 +92,13 @@ Feature: Logging in
         | renews a session  |
 
     @BS-141
-    Scenario: A forged network address gives no further attempts
+    Scenario: A stranger cannot avoid the limit with forged network addresses
       When a stranger logs in once more than the limit allows, with a forged network address each time
       Then the last attempt is refused, and the answer gives the waiting time
 
     @BS-141
     Scenario: An account is locked for a while after five wrong passwords
-      The shipped profile lists a waiting time of 8 seconds.
+      The example profile lists a waiting time of 8 seconds.
 
       When a stranger tries a wrong password from five network addresses, and then the right password
       Then each of these requests is refused because the email address or the password is wrong

@@ -1,7 +1,7 @@
 Feature: Privacy and permissions
 
   Competitors have their models on the same platform, and operators trust it with the kubeconfigs, the files that give
-  access to their clusters. One customer who sees what belongs to another, or one secret in a log, ends that trust.
+  access to their clusters. That trust ends when customers see each other's data, or a log contains a secret.
 
   Rule: Customers have access only to what is theirs
 

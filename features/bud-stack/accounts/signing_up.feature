@@ -1,7 +1,7 @@
 Feature: Customer accounts
 
-  A visitor who wants to use a model signs up first. One who is refused without a reason, or
-  cannot get back in after forgetting the password, goes to a competitor tomorrow.
+  A visitor who wants to use a model signs up first. Visitors go to a competitor
+  if they are refused without a reason, or cannot replace a forgotten password.
 
   Rule: A visitor who signs up has one account, and can use it at once
 

@@ -104,7 +104,7 @@ Feature: Deploying models
       And nothing stored has changed
 
     @BS-266
-    Scenario: Nothing can be removed that a running model needs
+    Scenario: The operator cannot remove anything that a running model needs
       Given the operator has deployed a model that nobody else uses
       When the operator tries to remove the model's cluster, project and entry in the catalogue
       Then each of these requests is refused because the item is still in use

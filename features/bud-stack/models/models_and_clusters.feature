@@ -1,8 +1,8 @@
 Feature: Cloud models and clusters
 
-  Operators add models that run in a provider's cloud, and clusters on which the platform can run
-  models itself. A cluster is added with its kubeconfig, the file that gives access to it.
-  Everything else builds on these: what is listed must be there, with its real size.
+  Operators add models that run in a provider's cloud, and clusters on which the platform can run models
+  itself. A cluster is added with its kubeconfig, the file that gives access to it. Every model and
+  cluster in the platform's lists must really exist, and each cluster must be shown with its real size.
 
   Rule: A cloud model is in the catalogue when the platform says so
 
@@ -63,7 +63,7 @@ Feature: Cloud models and clusters
       When the operator asks which clusters are suitable for <a need>
       Then exactly the clusters with enough room are suggested within 10 seconds, the cheapest first
 
-      Examples: Both clusters fit the first need, the large one the second, and none the last two
+      Examples: Needs that fit both clusters, only the large one, or neither
         | a need                                         |
         | as many users as the small cluster can serve   |
         | one user more than the small cluster can serve |

@@ -16,7 +16,7 @@ Feature: Questions and usage
 
     @journey @BS-302 @critical
     Scenario: Two models on two new clusters answer and count their own questions
-      The other customer asks the other model at the same time.
+      Two customers ask at the same time, and each asks their own model.
 
       Given the operator has deployed a model
       And another customer has another model on another cluster
@@ -37,7 +37,7 @@ Feature: Questions and usage
       Then each of these requests is refused because the caller has no valid key for the model
 
     @BS-301 @BS-303 @BS-321 @critical
-    Scenario: A question without the right key neither reaches the model nor is recorded
+    Scenario: A question without the right key does not reach the model, and is not recorded
       Given the operator has deployed a model
       When a caller tries every address of the gateway once for each of these mistakes:
         | mistake                     |
@@ -65,7 +65,7 @@ Feature: Questions and usage
       But the same request is accepted with another key
       And the usage shows every question exactly once within 15 seconds
 
-  Rule: Every question is answered or refused, and recorded as it was
+  Rule: Every question is answered or refused, and its result is recorded
 
     @BS-307
     Scenario: A question that cannot be answered gets a clear error in time
@@ -87,7 +87,7 @@ Feature: Questions and usage
 
     @BS-321 @critical
     Scenario: The usage has exactly the customer's own questions, and its totals are right
-      The other customer asks the other model at the same time.
+      Two customers ask at the same time, and each asks their own model.
 
       Given the operator has deployed a model
       And another customer has another model on another cluster

@@ -44,7 +44,7 @@ Feature: Crashes and releases of the platform for models
   Rule: Customers hardly notice when a pod stops
 
     @failover @self-healing @BS-403 @critical @disruptive
-    Scenario: No answer is cut off when pods are shut down
+    Scenario: Every answer is complete when pods are shut down
       Some answers take seconds, and some requests come over slow connections.
 
       Given the operator has deployed a model for eight users

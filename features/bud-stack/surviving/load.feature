@@ -31,7 +31,7 @@ Feature: Many models and many questions
   Rule: Answers stay quick, and a model for more users answers more questions
 
     @BS-502 @disruptive
-    Scenario: Almost all of twenty questions a second are answered within half a second
+    Scenario: At twenty questions a second, almost every answer comes within half a second
       Given the operator has deployed a model for eight users
       When customers are asking questions for 60 seconds
       Then at most 0.1 % of requests fail

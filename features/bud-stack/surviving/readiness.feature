@@ -1,7 +1,7 @@
 Feature: Readiness of the platform for models
 
-  Six services, a database and a cache work together. An operator needs one check that says
-  which of them does not work: a green status page of a service that does nothing costs hours.
+  Six services, a database and a cache work together. One service, the simulator, calculates which clusters fit a
+  model. An operator needs one check that names the broken part, because a status page can be green by mistake.
 
   Rule: One check says whether every part really works
 
@@ -11,7 +11,7 @@ Feature: Readiness of the platform for models
       Then the health check shows within 60 seconds that every part works
 
     @BS-602 @disruptive @needs.fault_proxy
-    Scenario: The health check names both of two failing parts
+    Scenario: When two parts fail, the health check names both
       The status pages of both parts stay green meanwhile.
 
       When the simulator fails for up to 30 seconds
@@ -23,8 +23,8 @@ Feature: Readiness of the platform for models
 
     @BS-346
     Scenario: Every sidecar is healthy, has its components, and shares stored values
-      A sidecar is a helper beside a service. It passes on messages and stores values.
-      The shipped profile lists the components "messages" and "state", and the topic "budAppMessages".
+      A Dapr sidecar is a helper program beside a service. Its components store values and pass on messages by topic.
+      The example profile lists the components "messages" and "state", and the topic "budAppMessages".
 
       When the operator stores a value through one sidecar, and checks every sidecar
       Then the sidecars are healthy, share the value, and have the components and topics that the profile lists

@@ -91,7 +91,7 @@ Feature: Services working together
       And nothing stored has changed
 
     @BS-345
-    Scenario: Unreadable messages hold up no others
+    Scenario: Unreadable messages do not delay other messages
       Given the operator has added a cloud model
       When the application gets two unreadable messages
       And the operator adds a cluster

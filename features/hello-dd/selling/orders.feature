@@ -5,7 +5,7 @@ Feature: Orders
   ends in a refund and a lost customer. The store first reserves the ordered
   pieces for the customer, and then asks the price service for the price.
 
-  Rule: A confirmed order has the right total, and exactly its pieces are reserved
+  Rule: A confirmed order has the right total, and reserves exactly the ordered pieces
 
     @journey @HD-141 @smoke @critical
     Scenario: Two pieces at 45.00 cost 90.00
@@ -56,7 +56,7 @@ Feature: Orders
       Then each of these requests is refused because it contains a mistake
       And nothing stored has changed
 
-  Rule: An order for an existing product costs its price, and takes only what is in stock
+  Rule: A customer pays the listed price, and can buy only what is in stock
 
     Background:
       Given a product is in stock

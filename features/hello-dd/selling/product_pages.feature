@@ -1,8 +1,8 @@
 Feature: Product pages
 
-  A customer buys what the page shows. A wrong price costs money, and a wrong stock
-  loses the customer. The gateway puts each page together: it asks the stock service
-  and the price service.
+  A customer buys what the page shows. A wrong price costs money, and
+  a wrong stock number drives the customer away. The gateway puts each
+  page together: it asks the stock service and the price service.
 
   Rule: A page shows the current stock and price of the product that was opened
 

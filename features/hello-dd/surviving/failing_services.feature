@@ -29,7 +29,7 @@ Feature: Failing and slow services
 
     @HD-241 @critical @disruptive @needs.fault_proxy
     Scenario Outline: While the <service> hangs, a page takes at most 2 seconds and an order at most 5 seconds
-      The last check is about the customers who look up old orders: that needs neither service, so it stays fast.
+      The last step is about customers who read their old orders. They need neither service, so they are served fast.
       A new order cannot be confirmed while a service hangs, so the stock does not change.
 
       Given customers are looking up their orders

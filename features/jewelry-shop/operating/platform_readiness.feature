@@ -1,9 +1,9 @@
 Feature: Platform readiness
 
-  A jeweller who opens the shop in the morning relies on every part of the system.
-  A part that is missing or keeps crashing soon causes a queue at the till.
-  These checks find that part before the customers do.
-  Customers reach the proxy first, which passes their requests to the application.
+  A jeweller who opens the shop in the morning relies on every part of the
+  system. A part that is missing or keeps crashing soon makes customers wait
+  to pay. These checks find that part before the customers do. Customers
+  reach the proxy first, which passes their requests to the application.
 
   Rule: Every part of the system is running, and keeps running
 

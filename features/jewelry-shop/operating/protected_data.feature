@@ -20,7 +20,7 @@ Feature: Protected data
   Rule: Unknown programs reach neither the database nor the cache
 
     @JS-902 @critical @needs.network_policies
-    Scenario: Unknown programs outside the system cannot get in, not even in disguise
+    Scenario: Unknown programs outside the system cannot get in, even with a false identity
       Some of them pretend to be parts of the system.
 
       When unknown programs outside the system try to reach the database, the cache and the application

@@ -39,7 +39,7 @@ Feature: Tenant isolation
         | change the stock of |
 
     @JS-303
-    Scenario Outline: Nobody can add a ring to the <part> of another shop, whoever is named as its owner
+    Scenario Outline: Nobody can add a ring to the <part> of another shop, under the name of either shop
       When "Silberquell" adds a ring to the <part> of "Goldregen" and names "<owner>" as its owner
       Then the request is refused because it contains a mistake
       And nothing stored has changed

@@ -32,7 +32,7 @@ Feature: Automatic recovery from a total outage
 
   Rule: After every failure the shop recovers by itself, with its settings unchanged
 
-    Every other scenario with a failure also checks this when it ends.
+    All scenarios with a failure also check this when they end.
 
     @JS-1152 @disruptive
     Scenario: The shop recovers from a planned restart, and from a crash

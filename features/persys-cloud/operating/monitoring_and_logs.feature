@@ -1,8 +1,8 @@
 Feature: Monitoring and logs of the cloud
 
   The operator sees the platform through its metrics, and support through its logs.
-  Metrics that are wrong hide an outage, a request that cannot be followed cannot be explained,
-  and a key in a log belongs to everybody who may read logs.
+  Wrong metrics hide an outage. Without logs, nobody can explain what happened to a
+  request. And anybody who reads the logs can steal a key that appears there.
 
   Rule: The metrics show what has really happened
 

@@ -1,8 +1,8 @@
 Feature: Readiness of the cloud
 
-  The operator opens the platform to customers when all its parts say that they are ready.
-  A part that says so and cannot work gets orders and drops them, and one that does not say
-  what it lacks costs the operator an hour of searching.
+  The operator opens the platform to customers when all its parts say that they
+  are ready. A part that only looks ready loses orders. A part that is not
+  ready must say what is missing, or the operator has to search for an hour.
 
   Rule: Every part is there and really answers
 

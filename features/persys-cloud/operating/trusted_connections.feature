@@ -1,8 +1,8 @@
 Feature: Trusted connections
 
-  A caller who can give the platform an order can run any program on its servers. So every part
-  demands proof of who is calling, and of whom it calls: a certificate at gateway and
-  scheduler, a signature between scheduler and agent.
+  A caller who can give the platform an order can run any program on its servers. So
+  both sides of every call must prove who they are. The gateway and the schedulers
+  use certificates for that. Schedulers and agents sign the messages between them.
 
   Rule: Only a certificate of the platform opens the gateway
 

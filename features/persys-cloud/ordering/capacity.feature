@@ -1,14 +1,14 @@
 Feature: Room on the servers
 
-  A workload that lands on a server without the disk, the port
-  or the memory that it needs fails later, and takes its
-  neighbours with it. So the platform gives away only what it
-  has, says what is missing, and uses every server that it gets.
+  A workload fails on a server that lacks the disk, the port or
+  the memory that it needs. Other workloads on that server can
+  fail with it. So the platform accepts only the orders that fit,
+  says what is missing for the others, and uses all its servers.
 
   Rule: A workload runs only on a server that offers what it needs
 
     @PC-651
-    Scenario Outline: A workload that needs <a label or port> runs on that server
+    Scenario Outline: A workload that needs <a label or port> runs on the server that fits
       When a customer orders a workload that needs <a label or port>
       Then every answer comes within 2 seconds
       And the workload is placed on the only server that fits

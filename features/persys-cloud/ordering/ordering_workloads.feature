@@ -1,9 +1,9 @@
 Feature: Ordering workloads
 
-  A customer's journey begins with an order for a program at the
-  gateway. Ten seconds later the program serves on one of the platform's
-  servers. An order that is accepted and not carried out, or carried out
-  twice, is one that the customer pays for and cannot rely on.
+  A customer's journey begins with an order for a workload, which is a program
+  such as a web server. The gateway receives the order, a scheduler chooses a
+  server, and the agent on that server starts the workload. Customers pay for
+  each accepted order, so it must be carried out exactly once.
 
   Rule: An order becomes exactly the workload that was ordered
 

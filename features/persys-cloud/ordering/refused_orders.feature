@@ -1,9 +1,9 @@
 Feature: Refused orders
 
-  Orders are written by hand and by scripts, and some
-  by people who mean harm. A faulty order must get one
-  clear answer, and must not disturb other customers:
-  all of them share the same schedulers and servers.
+  Orders can contain mistakes, and some orders come
+  from attackers. A faulty order must get one clear
+  answer, and must not disturb other customers: all
+  of them share the same schedulers and servers.
 
   Rule: A faulty order changes nothing and disturbs nobody
 

@@ -1,9 +1,9 @@
 Feature: Status and output of workloads
 
   Customers cannot look at the servers: status and output
-  are all that they have. A status that says "running"
-  too early, or "failed" while work is going on, sends
-  them looking for a mistake that is not theirs.
+  are all that they have. The status must not say "running"
+  too early, or "failed" while the work continues. Otherwise
+  customers search for a mistake that they have not made.
 
   Rule: The status is what has really happened on the server
 

@@ -1,9 +1,9 @@
 @self-healing
 Feature: Self-healing workloads
 
-  Programs crash, and people remove the wrong one on a server. Customers pay for a workload
-  that runs, so the platform brings it back by itself within seconds. It must be as careful
-  as it is quick: a repair of what is not broken is an outage of its own.
+  Programs crash, and people sometimes remove the wrong program from a server. Customers
+  pay for a workload that runs, so the platform brings it back by itself within seconds. It
+  must leave healthy workloads alone, because an unnecessary repair also causes an outage.
 
   Rule: A lost workload comes back as it was
 

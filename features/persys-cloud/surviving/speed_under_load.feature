@@ -1,9 +1,9 @@
 Feature: Speed of the cloud under load
 
-  On a busy day customers order all the time, and the platform runs for
-  months without a restart. It must keep up, answer before people give
-  up, and free the memory and disk that it has used: a platform that
-  grows with every workload fails on a day when nothing special happens.
+  On a busy day customers order all the time, and the platform runs
+  for months without a restart. It must keep up, answer before people
+  give up, and free the memory and disk that it has used. Otherwise
+  the platform needs more with every workload, until it fails.
 
   Rule: The platform keeps up with its orders
 
@@ -27,12 +27,12 @@ Feature: Speed of the cloud under load
   Rule: Every page of the gateway answers quickly
 
     @PC-703 @critical @serial
-    Scenario: No request takes five seconds, and hardly any takes one
+    Scenario: All requests are answered within five seconds, and almost all within one second
       When customers make 1000 requests to all pages of the gateway
       Then 100 % of the requests to each page were answered within 5 seconds
       And 95 % of the requests to each page were answered within 1 second
 
-  Rule: What was needed for a workload is free again afterwards
+  Rule: A removed workload no longer uses memory or disk space
 
     @PC-707 @PC-801 @serial
     Scenario: The platform is as small and as quick after 200 workloads as before

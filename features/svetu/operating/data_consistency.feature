@@ -45,7 +45,7 @@ Feature: Data consistency
 
     @SV-405
     Scenario: No picture and no attribute exists without its listing
-      The databases must enforce this with foreign keys. For both databases, the shipped profile
+      Database rules, called foreign keys, must enforce this. For both databases, the example profile
       lists the tables listing_images and listing_attributes.
 
       Then every picture and attribute belongs to a listing, in the tables that the profile lists

@@ -18,12 +18,12 @@ Feature: Marketplace readiness
 
     @SV-109
     Scenario: The marketplace runs with the roll-out that the operator chose
-      The operator chooses the feature flag, the percentage and the invited customers: on, 0 % and three in the example.
+      In the example, the roll-out is switched on at 0 %, and three customers are invited.
       Then every pod of the monolith uses the roll-out settings that the operator chose
 
     @SV-103
     Scenario: Both databases have every table that the marketplace needs
-      The shipped profile lists 6 tables for the monolith, and 8 for the listings service.
+      The example profile lists 6 tables for the monolith, and 8 for the listings service.
       Then every database has the tables and foreign keys that the profile lists
       And every answer comes within 3 seconds
 

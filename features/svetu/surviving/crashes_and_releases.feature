@@ -39,7 +39,7 @@ Feature: Crashes, lost databases and releases of the marketplace
       Then no requests fail
       And no pod of the listings service has restarted
 
-  Rule: No confirmed listing is lost with a database
+  Rule: No confirmed listing is lost when a database stops
 
     @self-healing @SV-703 @critical @disruptive
     Scenario Outline: The <part> recovers when the <database> is back

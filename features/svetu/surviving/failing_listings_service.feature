@@ -17,7 +17,7 @@ Feature: Failure of the listings service
       And monolith and listings service hold the same listings within 5 seconds
 
     @failover @SV-601 @critical @disruptive @needs.fault_proxy
-    Scenario: While the listings service hangs, its customers are delayed by less than a second, and no others
+    Scenario: While the listings service hangs, only its own customers are delayed, and by less than a second
       Given calls to the listings service can be disturbed
       And customers are using the marketplace
       When the listings service hangs for 30 seconds

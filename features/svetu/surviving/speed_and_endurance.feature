@@ -1,9 +1,9 @@
 Feature: Speed and endurance
 
-  Nobody stays in a slow marketplace. Both programs must be fast for almost everybody, and
-  stay so: a program that needs a little more memory with every request stops in the end.
-  Half of the customers here are served by the listings service, and each half is judged alone.
-  A request for the listings service counts as failed when the monolith answers it instead.
+  Nobody stays in a slow marketplace. Both programs must be fast for almost everybody, and stay
+  so: a program that needs a little more memory with every request stops in the end. Half of
+  the customers here are served by the listings service, and each half must meet the limits. A
+  request for the listings service counts as failed when the monolith answers it instead.
 
   Rule: Monolith and listings service are fast and reliable, and stay so
 

@@ -38,7 +38,7 @@ def test_promises_that_were_kept_by_lost_writes_are_broken(ran):
     assert (outage["status"], rate["status"]) == ("failed", "failed")
     assert "sales: down for 39.85 to 40.15 s (the limit is 30 s)" in outage["statusDetails"]["message"]
     assert "370 x confirmed, and then lost" in rate["statusDetails"]["message"]
-    assert "Figures of the incident" in [attachment["name"] for attachment in outage["attachments"]]
+    assert "Incident measurements" in [attachment["name"] for attachment in outage["attachments"]]
     assert "39.85 to 40.15 s, promised 30 s; counting 370 confirmed and then lost" in ran.text
 
 

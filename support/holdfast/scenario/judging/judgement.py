@@ -270,7 +270,7 @@ def _publish(judgement: DowntimeJudgement) -> ReportedOutages:
         replace(_describe_outage(judgement, total), promised=None, risk="", after="", in_a_row=0).attach()
     if endpoints:
         _mark_on_timeline(judgement)
-    ExplainedVerdict(judgement.verdict, figures=judgement.figures()).attach("Figures of the incident")
+    ExplainedVerdict(judgement.verdict, figures=judgement.figures()).attach("Incident measurements")
 
     # A probe without a valid measurement counts as reported for all time, so that no outage of it is ever listed.
     probes: Sequence[str]
