@@ -34,7 +34,7 @@ ROW_SEPARATOR = " -- @"  # what behave puts between the name of an outline and t
 
 @dataclass(frozen=True, slots=True)
 class ReleasedScenario:
-    """A scenario as it was released. For a team's own scenario, and one that was never reworded, as it is today."""
+    """A scenario's released titles and position. Unless holdfast has reworded it, these are the current ones."""
 
     feature: str
     rule: str | None
@@ -129,7 +129,7 @@ def _released_title(file_entry: Mapping[str, Any], name: str) -> str:
 
 
 def _as_described(step_text: str) -> str:
-    """Return what a fault's description contains of a step: it says "a node" for "this node", and names the store."""
+    """Return a step's text as it appears in a fault's description, such as "a node" for "this node"."""
     return re.sub("^this ", "a ", step_text).removeprefix("the database or cache ")
 
 

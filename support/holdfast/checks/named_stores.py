@@ -30,7 +30,7 @@ def victims(profiles: Iterable[Profile]) -> list[Victim]:
 
 
 def _with_name(victim: Victim, noun: str, name: str) -> Victim:
-    """Return a copy of the target whose faults first make `noun` mean the store `name`."""
+    """Return a copy of the target whose faults select the store `name` before they are injected."""
 
     def in_named_store(action: Callable[..., None]) -> VictimAction:
         assert isinstance(action, VictimAction)

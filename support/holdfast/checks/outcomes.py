@@ -44,7 +44,7 @@ def assert_downtime_within(world: World, limit: float) -> None:
 
 
 def _assert_earlier_downtime_within(incident: Incident, limit: float) -> None:
-    """Judge the time before the incident, which is only the latest of the scenario's faults."""
+    """Check the downtime after the scenario's earlier faults. The incident covers only the latest fault."""
     traffic = incident.traffic
     for probe in traffic.endpoint_probes:
         first_mark = min(traffic.run.marks.values())
@@ -127,7 +127,7 @@ def assert_took_over_within(incident: Failover, limit: float) -> None:
     writes = [write for write in incident.confirmed_after() if write.answered_by != incident.leader.name]
     if not writes:
         remedy = "Make this the first step after the fault."
-        raise Unknown(Explanation("There is a new primary, but it is not known since when.", remedies=[remedy]))
+        raise Unknown(Explanation("There is a new primary, but no write shows when it took over.", remedies=[remedy]))
     took = min(write.end for write in writes) - incident.injected_at
     if took > limit:
         raise Broken(

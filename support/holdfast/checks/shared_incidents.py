@@ -24,11 +24,11 @@ class RolloutIncident(WorkloadIncident):
 
     @property
     def is_ongoing(self) -> bool:
-        """Whether the end of the rollout has not been seen yet."""
+        """Whether the rollout may still be in progress."""
         return self.ended_early_at == inf
 
     def await_end(self) -> None:
-        """Wait until the rollout is complete. A defective version never is, so that is not waited for."""
+        """Wait until the rollout is complete. Do not wait for a defective version, whose rollout never completes."""
         if self.is_ongoing and not self.traffic.running_probes.stopped and not rollout.is_stuck(self.world):
             self.ended_early_at = fault_window.await_end(self.world)
 
@@ -45,7 +45,7 @@ def active_injections(world: World) -> list[Injection]:
 
 
 def record_change(world: World, injection: Injection) -> None:
-    """Make a deployment or a hung pod the scenario's incident. Their own steps record none."""
+    """Make a deployment or a hung pod the scenario's incident. The steps that cause these record no incident."""
     hung = world.things.find(HungPod)
     if injection in rollout.open_releases(world):
         world.incident = _incident_for(world, RolloutIncident, injection)

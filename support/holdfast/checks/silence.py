@@ -34,6 +34,11 @@ class UnreachableDependency:
     noun: str
     address: str = ""  # of a store outside the cluster
 
+    @property
+    def label(self) -> str:
+        """What messages call the dependency."""
+        return "DNS service" if self.noun == CutFrom.DNS else self.noun
+
 
 @dataclass(frozen=True, slots=True)
 class RequestsDuringFault:
@@ -110,7 +115,7 @@ def assert_responses_within(world: World, limit: float) -> None:
                 f"no request needed {dependency.address}: name a `journey` that needs the {dependency.noun}, "
                 "and set `external` to the address that the website's own pods connect to"
             )
-        attach_caveat(f"No request needed the {dependency.noun} while it was unreachable, so no timeout was tested.")
+        attach_caveat(f"No request needed the {dependency.label} while it was unreachable, so no timeout was tested.")
 
 
 def _describe_slowest_request(attempts: Sequence[Attempt], dependency: UnreachableDependency | None) -> str:
@@ -119,7 +124,7 @@ def _describe_slowest_request(attempts: Sequence[Attempt], dependency: Unreachab
         return ""
     longest = max(attempts, key=lambda attempt: attempt.seconds)
     end = "success" if longest.ok else longest.error or f"status {longest.status}"
-    return f"customers waited while the {dependency.noun} was silent, and the longest wait ended with {end}"
+    return f"customers waited while the {dependency.label} was silent, and the longest wait ended with {end}"
 
 
 def are_answered_within(limit: float) -> ComplaintMatcher[RequestsDuringFault]:

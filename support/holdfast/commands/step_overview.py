@@ -36,7 +36,7 @@ _TOPICS = {
 _STEP_TYPES = ("given", "when", "then", "step")
 _MAX_EXAMPLES = 12  # of one step, in the result of a search
 _WIDTH = 100
-_HINT = """Many other wordings work too. `holdfast test --dry-run` checks yours, and suggests a step if it has none.
+_HINT = """Many other wordings work too. `holdfast test --dry-run` checks yours, and suggests similar steps.
 `holdfast steps WORD` explains the matching steps, with more examples. `--full` shows patterns and functions."""
 
 
@@ -71,7 +71,7 @@ class StepOverview(StepCatalogue):
         self.stream.write(_HINT + "\n")
 
     def _by_definition(self, examples: Sequence[ExampleStep]) -> Iterator[tuple[Any, list[ExampleStep]]]:
-        """Yield each definition that has examples, with them."""
+        """Yield (definition, examples) for each definition that has examples."""
         for step_type in _STEP_TYPES:
             for definition in self.step_registry.steps[step_type]:
                 its_examples = [example for example in examples if example.definition is definition]

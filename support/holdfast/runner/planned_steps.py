@@ -46,7 +46,7 @@ def run_step(world: World, scenario: Any, step: Any, run: Callable[[], None]) ->
 
 
 def _begin(world: World, scenario: Any) -> TrafficPlan:
-    """Make the scenario's plan. A store that a fault names is meant by its noun in the earlier steps, too."""
+    """Make the scenario's plan. If a fault names a database, "the database" means that one in every step."""
     plan = plan_of(scenario, world.installation.profile)
     if world.find_traffic():  # a team's hook has started it
         plan = replace(plan, steps=[])
@@ -69,7 +69,7 @@ def _publish_other_streams(world: World) -> None:
 
 
 def _prepare_traffic(world: World, plan: TrafficPlan) -> None:
-    """Start the writers that later steps need, and keep the website's traffic running for all who judge it."""
+    """Start the writers that later steps need, and keep the website's traffic running for every check."""
     if streams.CUSTOMERS in plan.given_streams:
         streams.select(world, streams.CUSTOMERS)
         if plan.with_role(Role.REQUESTS) or len(plan.with_role(Role.DOWNTIME)) > 1:
@@ -129,7 +129,7 @@ def _run_election_check(world: World, planned: PlannedStep, run: Callable[[], No
 
 
 def _collect_evidence(world: World, plan: TrafficPlan, planned: PlannedStep) -> None:
-    """Before a step stops the traffic, let it run until it has shown what this step and the later ones will judge."""
+    """Keep the traffic running until this step and the later ones have enough data, because this step stops it."""
     if world.traffic.running_probes.stopped:
         return
     stream = streams.selected(world)

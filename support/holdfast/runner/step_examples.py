@@ -48,7 +48,7 @@ class ExampleStep:
 def example_steps(file: str = "", profiles: Sequence[str] = ()) -> list[ExampleStep]:
     """Return the examples that fit the profiles for which a feature file runs, by default a team's own file.
 
-    A definition has one for each word of its parameters. It has none if a parameter takes free text.
+    A definition gets one example for each combination of parameter values, and none if a parameter takes free text.
     `profiles` names other profiles than the selected ones.
     """
     applies = applicability_in(file, profiles)
@@ -119,7 +119,7 @@ def _parameter_values(
 
 
 def _is_redundant(victim: str, profiles: Sequence[Profile]) -> bool:
-    """Return whether a plainer phrase exists for a fault's target, such as for the only database with its name."""
+    """Return whether a fault's target has a simpler phrase. For example, a profile's only database needs no name."""
     if victim == ANY_STORE:
         return True
     for profile in profiles:

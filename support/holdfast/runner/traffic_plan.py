@@ -1,4 +1,4 @@
-"""Reads a team's scenario ahead: which traffic it starts, which traffic each step judges, and what is missing.
+"""Analyses a team's scenario before it runs: which traffic each step starts or checks, and what is missing.
 
 This needs no cluster. `planned_steps.py` runs the scenario by this plan.
 """
@@ -179,7 +179,7 @@ class TrafficPlan:
         return bool(self.given_streams or (self.added_streams and not self.with_role(Role.UNKNOWN)))
 
     def streams_of(self, step: PlannedStep) -> list[str]:
-        """Return the streams with which a step runs, once with each."""
+        """Return the streams that a step applies to. The step runs once for each."""
         given = self.given_streams
         available = [*given, *self.added_streams]
         if step.stream == EVERY_STREAM:

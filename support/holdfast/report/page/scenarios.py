@@ -26,7 +26,7 @@ _MAX_STEPS_BEFORE_FAILURE = 5  # earlier ones are folded away
 
 
 def render_origin(run: RunReport, result: ScenarioResult) -> str:
-    """Render where a scenario belongs: its target and promises, or for a team's own its feature and location."""
+    """Render a shipped scenario's target and promises, or the feature and location of a team's scenario."""
     places = [result.user_location] if result.user_location else result.promises
     return escape_target_name(run.target_name_of(result)) + render_promise_ids(places)
 

@@ -1,4 +1,4 @@
-"""Decides when --name may select a fault by the wording that a shipped scenario has been given since its release.
+"""Decides when --name may select a reworded disruptive scenario by its new wording.
 
 A --name is matched against the released names, so a pipeline's `--name node` gains no fault when "machine" becomes
 "node". Today's wording counts only for a value that cannot stem from such a pipeline: it has several words, and it

@@ -42,7 +42,7 @@ def profile_phrases(profiles: Sequence[Profile]) -> dict[str, ProfilePhrase]:
     for profile in profiles:
         for name in profile.workloads:
             phrases["workload"].add(name, _name_wordings(name), implied=True)
-        if len(sites) == 1:  # otherwise "the website" may be another than the one that the author names
+        if len(sites) == 1:  # otherwise "the website" might not be the site that the author names
             for name, site in profile.web.items():
                 phrases["service"].add(_WEBSITE, _name_wordings(name, website_words))
                 if name not in entries:

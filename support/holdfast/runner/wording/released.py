@@ -1,6 +1,6 @@
-"""Tells the wordings that earlier releases accepted from newer ones, which must not take a line from a team's step.
+"""Decides whether a wording is released or new. A team's own step takes precedence over a new wording.
 
-`released.yaml` lists the former. Whatever it lacks is new, so a new step, word or fault needs no mark.
+`released.yaml` lists the released wordings. Anything else counts as new, so additions need no entry there.
 """
 
 from __future__ import annotations

@@ -65,7 +65,7 @@ class _Parser:
                     yield end, meaning
 
     def _match(self, element: Word | Phrase | Choice, progress: _Progress) -> Iterator[_Progress]:
-        """Yield each way to go on over one element of a wording."""
+        """Yield the progress after each possible match of one element of a wording."""
         position, meanings = progress
         if isinstance(element, Word):
             if position < len(self.tokens) and element.matches(self.tokens[position]):
@@ -81,7 +81,7 @@ class _Parser:
                 yield from self._match_sequence(sequence, progress)
 
     def _match_sequence(self, sequence: list[Word | Phrase | Choice], progress: _Progress) -> Iterator[_Progress]:
-        """Yield each way to go on over these elements, one after the other."""
+        """Yield the progress after each possible match of these elements, in order."""
         if not sequence:
             yield progress
             return

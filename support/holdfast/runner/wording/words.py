@@ -14,7 +14,7 @@ _MAX_REPLACEMENTS = 5  # in one step; this bounds the search
 def preferred_spelling(text: str, names: Collection[str] = ()) -> str:
     """Return a step's text in the words that the shipped features use. Quoted text and these names are kept."""
     preferred = read_table("synonyms")["preferred"] | {name: name for name in names}
-    return _quotes_or(preferred).sub(lambda match: preferred.get(match[0], match[0]), text)
+    return _phrase_pattern(preferred).sub(lambda match: preferred.get(match[0], match[0]), text)
 
 
 def rewordings(text: str, names: Collection[str] = ()) -> Iterable[list[str]]:
@@ -38,8 +38,8 @@ def _possible_replacements(text: str, names: Collection[str]) -> list[tuple[int,
     for synonym, meaning in _synonyms():
         if synonym in text:
             at_risk = [name for name in names if name == synonym or name not in synonym or name not in meaning]
-            masked = _quotes_or(at_risk).sub(lambda match: "_" * len(match[0]), text)
-            replacements.extend((*match.span(), meaning) for match in _quotes_or([synonym]).finditer(masked))
+            masked = _phrase_pattern(at_risk).sub(lambda match: "_" * len(match[0]), text)
+            replacements.extend((*match.span(), meaning) for match in _phrase_pattern([synonym]).finditer(masked))
     return replacements
 
 
@@ -53,7 +53,7 @@ def _synonyms() -> list[tuple[str, str]]:
     return sorted(pairs, key=lambda pair: -len(pair[0]))
 
 
-def _quotes_or(phrases: Iterable[str]) -> re.Pattern[str]:
-    """Return a pattern for quoted text, or one of these phrases as whole words. "pod" is no word of "pod-1"."""
+def _phrase_pattern(phrases: Iterable[str]) -> re.Pattern[str]:
+    """Return a pattern for quoted text, or one of these phrases as whole words. "pod" does not match "pod-1"."""
     any_phrase = "|".join(map(re.escape, sorted(phrases, key=len, reverse=True))) or "(?!)"
     return re.compile(rf'"[^"]*"|(?<![\w/-])(?:{any_phrase})(?![\w/-])')

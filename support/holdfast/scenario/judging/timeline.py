@@ -81,7 +81,7 @@ def _fault_events(faults: Sequence[InjectedFault]) -> list[TimelineEvent]:
 
 
 def _takeovers(traffic: Traffic, attempts: Sequence[Attempt]) -> list[TimelineEvent]:
-    """Return, for each fault in a store, the first write that another server than its primary has confirmed."""
+    """Return, for each fault in a store, the first write that a new primary has confirmed."""
     marks = traffic.run.journal.marks
     primaries = {marks[mark]: name for mark, name in traffic.step_results.primary_by_mark.items() if mark in marks}
     if not primaries:

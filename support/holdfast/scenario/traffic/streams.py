@@ -1,7 +1,7 @@
 """Several kinds of traffic in one scenario, such as the website's customers and writers to its database.
 
-Checks read `world.traffic` and `world.incident`. So one stream at a time is selected into those, and the others wait
-here. All of them keep running, and every fault is marked in all their journals.
+Checks read `world.traffic` and `world.incident`. Those hold the selected stream, and this module stores the
+others. All streams keep running, and every fault is marked in all their journals.
 """
 
 from __future__ import annotations

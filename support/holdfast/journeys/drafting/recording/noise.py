@@ -20,11 +20,11 @@ _ANALYTICS_PATH = re.compile(
 )
 _TIMESTAMP = re.compile(r"\d{4}-\d\d-\d\dT.*|\d{10,13}")
 _CURSOR_FIELDS = ("_", "t", "ts", "since", "after", "cursor")
-_MIN_REPEATS = 3  # from this many equal requests on, a timer is more likely than a user
+_MIN_REPEATS = 3  # this many equal requests probably come from a timer, not from a user
 
 
 def without_noise(exchanges: Sequence[Exchange]) -> list[Exchange]:
-    """Return the exchanges without pings and analytics. Of a polled read, only the first and the last stay."""
+    """Return the exchanges without pings and analytics. Polling is reduced to its first and last request."""
     repeats = Counter(map(_signature, exchanges))
     read_paths = {(exchange.origin, exchange.path) for exchange in exchanges if not exchange.writes}
     suspects = {
