@@ -20,7 +20,7 @@ from holdfast.base.explanation import WHY, Advice, Explanation, Suggestion
 from holdfast.base.paths import shipped_dir
 from holdfast.commands.test import run
 from holdfast.report import folders
-from holdfast.report.exports.files import METRICS
+from holdfast.report.exports.files import METRICS, write_exports
 from holdfast.report.outages import PublishedOutage
 from holdfast.report.restores import RestoreMeasurement
 from holdfast.report.stored_explanation import to_json
@@ -29,7 +29,7 @@ from support.tests.report.test_one_outcome import result, test  # noqa: F401 (a 
 from support.tests.report.test_summary import chat  # noqa: F401 (a fixture)
 
 PAGE = (shipped_dir() / "support/docs/cli.md").read_text().partition("## JSON and metrics")[2].partition("\n## ")[0]
-ODD = 'a "b" \\ #1\nü password=hunter22'
+ODD = 'a "b" \\ #1\nü password: forgotten'
 FIX = Advice(
     (Suggestion("Run two.", "kubectl scale --replicas=2"),), "holdfast test", (Suggestion("The log.", "kubectl logs"),)
 )
@@ -176,7 +176,9 @@ def test_measurements_are_valid_metrics_and_inconclusive_results_have_none(play,
     }
     assert samples["writes_lost"][0].labels["scenario"].startswith('a "b" \\ ')
     text = (tmp_path / "latest" / METRICS).read_text()
-    assert "hunter22" not in text + json.dumps(document)
+    assert "password: forgotten" in text, "a scenario's own words are not masked"
+    write_exports(tmp_path / "leaky", json.loads(json.dumps(document).replace("forgotten", "hunter22")))
+    assert not any("hunter22" in file.read_text() for file in (tmp_path / "leaky").iterdir())
     checked = subprocess.run(["promtool", "check", "metrics"], input=text, text=True, capture_output=True, check=False)
     assert (checked.returncode, checked.stdout + checked.stderr) == (0, "")
     # promtool lets duplicates pass. GitLab cuts a line at `#`, and splits the rest as a shell does.
