@@ -57,7 +57,7 @@ def test_a_teams_repository_with_its_steps_a_system_and_etcd_passes_a_dry_run(
         (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
         (tmp_path / name).write_text(text)
     ran = installed(wheel, team, "-m", "holdfast.cli", "test", "--dry-run", PYTHONPATH=f"{old_plugin}:{tmp_path}")
-    wanted = ("All steps are defined.", "the shelf has rye", '"/prices" is served', "the leading database crashes")
+    wanted = ("All steps are defined.", "the shelf has rye", '"/prices" is served', "the primary database crashes")
     assert (ran.returncode, [text for text in wanted if text not in ran.stdout]) == (0, []), ran.stdout + ran.stderr
 
 
