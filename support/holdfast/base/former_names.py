@@ -68,6 +68,11 @@ def released_text_of(step: Any, scenario: Any) -> str:
     return str(entry.get("steps", {}).get(step.name) or file_entry.get("steps", {}).get(step.name, step.name))
 
 
+def was_reworded(feature_file: str) -> bool:
+    """Return whether a feature is a shipped one with new wordings, unlike one that a team has added to a checkout."""
+    return bool(_file_entry(shipped_dir(), os.path.abspath(feature_file)))
+
+
 def renamed_scenarios(folder: str | None = None) -> Iterator[tuple[str, str]]:
     """Yield (today's name, released name) for each renamed scenario of one shipped folder, or of all."""
     for name in _folders(shipped_dir()) if folder is None else [folder]:

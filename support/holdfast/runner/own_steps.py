@@ -12,6 +12,7 @@ from behave.matchers import make_step_matcher
 from behave.runner import the_step_registry
 from behave.step_registry import AmbiguousStep, StepRegistry
 
+from holdfast.base.former_names import was_reworded
 from holdfast.base.paths import shipped_dir
 from holdfast.runner.context_state import holdfast_values
 from holdfast.runner.reading.spelling import spelling_variants
@@ -116,7 +117,9 @@ class _OwnStepsFirst(StepRegistry):  # type: ignore[misc]
         readings = exact
         if not (exact and exact[0].is_supported()):
             readings = self.translator.readings(step.step_type, step.name, shipped=shipped) or exact
-        return [reading.without_synonyms() for reading in readings] if shipped else readings
+        if shipped and was_reworded(step.filename):
+            return [reading.without_synonyms() for reading in readings]
+        return readings
 
     def is_new(self, reading: Reading) -> bool:
         """Return whether a reading has a shipped wording that earlier releases did not accept."""

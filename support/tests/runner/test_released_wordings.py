@@ -23,7 +23,7 @@ from holdfast.scenario.injection.victim import Victim
 from support.tests.runner.test_traffic_plan import BACK, BROWSING, scenario_of
 from support.tests.runner.test_wording import PROFILE, of_team, step, steps_for
 
-SHIPPED = str(shipped_dir() / "features/web/a.feature")
+SHIPPED = str(shipped_dir() / "features/web/lost_instances.feature")
 CRASH = "When the leading database crashes"
 ACCEPTS = "Then the database accepts new data again within 30 seconds"
 
