@@ -24,13 +24,18 @@ def test_a_page_is_fetched_afresh_for_a_record_that_it_lacks(lab):
     assert (stopped(lab, looked_up(), 15).run_clean_ups(), lab.shop.orders) == ([], [])
 
 
-def test_the_page_is_fetched_per_record_after_a_rejected_removal(lab):
-    scenario, tokens = stopped(lab, looked_up(), 10), []
+def test_the_page_is_fetched_per_record_after_a_rejected_removal(lab, monkeypatch):
+    monkeypatch.setattr("holdfast.journeys.customer._BATCH_CUTOFF_S", 60.0)  # each batch begins with a shared page
+    scenario, tokens, rejected = stopped(lab, looked_up(), 10), [], set()
 
     def each_page_allows_one(request):
         if request.line == "GET /api/orders":
             tokens.append(1)
-        return ShopResponse(409) if request.method == "DELETE" and not (tokens and tokens.pop()) else None
+        # A retry has its own page. It must not fail because a parallel removal has taken the token first.
+        if request.method != "DELETE" or request.line in rejected or (tokens and tokens.pop()):
+            return None
+        rejected.add(request.line)
+        return ShopResponse(409)
 
     lab.shop.hook, records = each_page_allows_one, len(lab.shop.orders)
     assert (scenario.run_clean_ups(), lab.shop.orders) == ([], [])
