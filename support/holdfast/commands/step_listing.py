@@ -22,7 +22,7 @@ def print_overview(search_text: str) -> int:
         profiles, search_text = [search_text], ""
     elif not profiles:
         profiles = [TYPICAL_PROFILE]
-        sys.stdout.write("There is no profile here, so these steps are for a website with PostgreSQL and Redis.\n")
+        sys.stdout.write("There is no profile here, so these steps are for a website with a database and a cache.\n")
         sys.stdout.write(f"For an example system, add its name: {', '.join(known_profiles())}.\n\n")
     arguments = ["-D", f"about={search_text}"]
     if workspace_dir() == shipped_dir():  # a dry run in the clone would load every example system

@@ -11,6 +11,7 @@ from pathlib import Path
 from typing import Any
 
 from holdfast.commands.step_catalogue import StepCatalogue
+from holdfast.profiles.stores import KINDS
 from holdfast.runner import vocabulary
 from holdfast.runner.feature_targets import runs_for
 from holdfast.runner.grammar import current_pattern_of
@@ -26,8 +27,6 @@ _TOPICS = {
     "Downtime, recovery and data loss": ("outcome", "recovery"),
     "Deployments and maintenance": ("release",),
     "Background jobs and queues": ("job", "queue"),
-    "PostgreSQL": ("postgres",),
-    "Redis": ("redis",),
     "Health": ("lookup", "platform"),
     "Ingress and network": ("entrance",),
     "Capacity and configuration": ("capacity", "configuration"),
@@ -101,6 +100,8 @@ def _topic_of(definition: Any) -> str:
     if systems:
         return f"Steps of {' and '.join(systems)}"
     area = Path(file).stem.removesuffix("_steps")
+    if area in KINDS:
+        return KINDS[area].title
     return next((title for title, areas in _TOPICS.items() if area in areas), "Other steps")
 
 

@@ -46,7 +46,7 @@ _EXAMPLE_WORDS = ("jewelry", "persys", "shops?", "sales?")  # beside their names
 
 _OLD_NAMES = "holdfast/commands/upgrade/"  # tables of earlier releases: may name stores and examples
 # The step texts of earlier releases, and the words that people use for any website, such as "the shop".
-_WORDINGS = ("holdfast/runner/wording/released.yaml", "holdfast/runner/wording/synonyms.yaml")
+_WORDINGS = tuple(f"holdfast/runner/wording/{table}.yaml" for table in ("released", "synonyms", "offers"))
 _FOR_MANAGERS = "holdfast/plugin/postgres.py"
 # File -> why its code may name a store or manager outside that one's folder.
 _MAY_NAME_STORES = {

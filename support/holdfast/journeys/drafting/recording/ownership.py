@@ -105,11 +105,11 @@ class OwnershipCheck:
             return False
         if in_cart:
             return not any(
-                _CART_OWNER.search(" ".join(identified_resources(write, leaf))) and not _is_kept(leaf)
+                _CART_OWNER.search(" ".join(identified_resources(write, leaf))) and not _comes_from_response(leaf)
                 for leaf in foreign
             )
         # Only a deletion shows that POST /projects/41/transitions leaves the project as it was.
-        only_refers = all(_is_kept(leaf) and leaf.place != "path" for leaf in foreign)
+        only_refers = all(_comes_from_response(leaf) and leaf.place != "path" for leaf in foreign)
         return is_proven and (is_removed or only_refers)
 
     def _changes_own_record(self, exchange: Exchange, foreign: Sequence[Leaf]) -> bool:
@@ -118,7 +118,7 @@ class OwnershipCheck:
             if record.write is exchange or not self._targets(exchange, record):
                 continue
             others = [leaf for leaf in foreign if not self._is_parent(exchange, record, leaf)]
-            if all(self._is_detail(exchange, record, leaf) for leaf in others):
+            if all(self._echoes_own_value(exchange, record, leaf) for leaf in others):
                 return True
         return False
 
@@ -147,7 +147,7 @@ class OwnershipCheck:
             return True
         return any(record.is_id_of_same_kind(exchange, leaf) for leaf in own)
 
-    def _is_detail(self, exchange: Exchange, record: CreatedRecord, leaf: Leaf) -> bool:
+    def _echoes_own_value(self, exchange: Exchange, record: CreatedRecord, leaf: Leaf) -> bool:
         """Return whether an update only sends back a value from the record's own responses, such as its revision."""
         if exchange.may_remove or leaf.place == "path" or record.is_id_of_same_kind(exchange, leaf):
             return False
@@ -233,7 +233,7 @@ def _is_collection(record: CreatedRecord) -> bool:
     return "-" not in name and (is_plural(name) or (seems_new and not parents))
 
 
-def _is_kept(leaf: Leaf) -> bool:
+def _comes_from_response(leaf: Leaf) -> bool:
     """Return whether a drafted value comes from an earlier response, unlike a fixed id or a variable."""
     return bool(re.fullmatch(r"\{\w+\}", leaf.value))
 
