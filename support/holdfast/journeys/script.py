@@ -23,6 +23,8 @@ Step = dict[str, Any]
 # Placeholder names and their values. Later pairs override earlier ones, and may refer to them.
 PlaceholderValues = Sequence[tuple[str, Any]]
 
+# Where the public part of a path ends: at a query, at ";jsessionid=...", or at a segment as long as a token.
+_MAY_BE_SECRET = re.compile(r"[?;#=]|[^/?;#=]{16,}")
 _REQUESTS_PER_VERB = {"submit": 2}  # not counting redirects; all other verbs send one
 
 
@@ -201,9 +203,9 @@ def _build_step(call: ActionMatch, action: Action, values: PlaceholderValues) ->
     step = action.model_dump(exclude={*VERBS, "steps", "confirmed_by", "undone_by"})
     method = action.method or ("POST" if action.submit else action.verb.upper())
     step |= {"verb": action.verb, "method": method, "target": getattr(action, action.verb), "values": list(values)}
-    path = step["target"].partition("?")[0]
+    path = _MAY_BE_SECRET.split(step["target"])[0]
     PUBLIC_TEXT.add(call.name)
-    if path.startswith("/"):  # a query or a whole URL may hold credentials
+    if path.startswith("/"):  # a whole URL may hold credentials
         PUBLIC_TEXT.add(f"{method} {path}", f"the form of {path}")
     signs_in = action.signs_in or (not action.creates and any(":" in name for name in placeholders(values)))
     if not (action.keep or action.then_send or action.basic):  # a secret alone is no proof: a payment sends one too

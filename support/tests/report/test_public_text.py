@@ -7,6 +7,8 @@ import base64
 import pytest
 
 from holdfast.base.public_text import PublicText
+from holdfast.journeys import script
+from holdfast.profiles.actions import Action
 from holdfast.report import feature_text
 from holdfast.report.redaction import MASK, Redactor
 
@@ -68,3 +70,21 @@ def test_ids_statuses_and_inline_charts_survive(monkeypatch: pytest.MonkeyPatch)
         }
 
     assert feature_text.redact_result(result("hunter22")) == result(MASK)
+
+
+@pytest.mark.parametrize(
+    ("path", "secret"),
+    [
+        ("/admin/cart;jsessionid=", "A1B2C3"),
+        ("/admin/verify/", "eyJhbGciOiJub25lIn0.eyJzdWIiOiIxIn0.c2ln"),
+        ("/admin/hooks/", "0f9e8d7c6b5a43210f9e"),
+    ],
+)
+def test_a_token_in_an_actions_path_is_masked(monkeypatch: pytest.MonkeyPatch, path: str, secret: str) -> None:
+    public = PublicText()
+    monkeypatch.setattr(script, "PUBLIC_TEXT", public)
+    action = Action.model_validate({"get": path + secret})
+    script._build_step(script.parse_action_call({"opens it": action}, "opens it"), action, ())
+    redactor = Redactor(public)
+    redactor.register("admin", "0f9e8d7c6b5a43210f9e")
+    assert redactor.redact(f"GET {path}{secret} failed") == f"GET {path}{MASK} failed"

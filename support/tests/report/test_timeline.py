@@ -2,7 +2,7 @@
 
 import json
 import re
-from dataclasses import replace
+from dataclasses import asdict, replace
 from types import SimpleNamespace
 from unittest.mock import MagicMock
 from xml.etree import ElementTree
@@ -11,6 +11,7 @@ import pytest
 
 from holdfast.report.model import ScenarioReport
 from holdfast.report.page.scenarios import render_timeline
+from holdfast.report.redaction import Redactor
 from holdfast.report.timeline import storage
 from holdfast.report.timeline.model import FaultTimeline, RequestBucket, RequestLane, TimelineEvent
 from holdfast.report.timeline.svg import draw_timeline
@@ -136,3 +137,12 @@ def test_the_chart_of_an_earlier_release_is_shown(tmp_path):
     result = {"steps": [{"attachments": [{"name": "What customers got", "source": "chart"}]}]}
     check = ScenarioReport(KEPT, legacy_charts=storage.legacy_charts_of(result, tmp_path))
     assert "base64,PHN2Zy8+" in render_timeline(check)
+
+
+@pytest.mark.parametrize("password", ["notes", "events", "label", "12345"])
+def test_a_password_that_matches_the_stored_data_does_not_cost_the_report(tmp_path, password):
+    redactor = Redactor()
+    redactor.register(password)
+    timeline = FaultTimeline(events=[TimelineEvent(12345, "fault", "fault")])
+    (tmp_path / "data").write_text(redactor.redact(json.dumps(asdict(timeline))))
+    assert storage.timeline_of({"attachments": [{"name": "Timeline data", "source": "data"}]}, tmp_path) is None

@@ -26,10 +26,15 @@ def attach_timeline(timeline: FaultTimeline) -> None:
 
 
 def timeline_of(raw_result: Mapping[str, Any], results: Path) -> FaultTimeline | None:
-    """Return the timeline of an Allure result, or None if it has none."""
-    fields = next(read_attached(raw_result, results, _DATA_ATTACHMENT), None)
-    if fields is None:
+    """Return the timeline of an Allure result, or None if it has none that can be read."""
+    try:
+        fields = next(read_attached(raw_result, results, _DATA_ATTACHMENT), None)
+        return _parse_timeline(fields) if fields else None
+    except (KeyError, TypeError, ValueError):  # a password such as "events" has masked a part of the JSON
         return None
+
+
+def _parse_timeline(fields: Mapping[str, Any]) -> FaultTimeline:
     lanes = []
     for lane in fields["lanes"]:
         buckets = [RequestBucket(*values) for values in lane["buckets"]]
