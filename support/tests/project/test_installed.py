@@ -198,7 +198,7 @@ def test_a_path_means_the_teams_folder_if_it_has_one(run: Command, team: Path) -
     assert "A website at its public address" in run("holdfast test --dry-run features/web")[1]
     (team / "features/prices").rename(team / "features/web")
     text = run("holdfast test --dry-run features/web")[1]
-    assert ("Feature: Prices" in text, "A website under" in text, "is left out" in text) == (True, False, True), text
+    assert ("Feature: Prices" in text, "A website at its" in text, "is left out" in text) == (True, False, True), text
 
 
 @pytest.mark.parametrize(
@@ -241,7 +241,7 @@ def test_what_is_sent_to_a_pod_runs_there(
     with tarfile.open(fileobj=io.BytesIO(archives.pack_archive(archives.runner_files("project", [])))) as archive:
         archive.extractall(pod)
     code, text = run("behave --dry-run --tags @smoke", cwd=pod / "project", PYTHONPATH=str(pod / archives.PACKAGES))
-    assert (code, "A website under" in text, "Our own promises" in text) == (ExitCode.OK, True, of_team), text
+    assert (code, "A website at its" in text, "Our own promises" in text) == (ExitCode.OK, True, of_team), text
     assert not list(pod.rglob("secret.txt"))
     (sent,) = metadata.distributions(name="holdfast", path=[str(pod / archives.PACKAGES)])
     assert (sent.version, sent.requires) == (metadata.version("holdfast"), metadata.requires("holdfast"))
