@@ -88,6 +88,21 @@ class Assessment:
             relevant.extend(finding for finding in self.findings if finding.rule.hidden_by_single_replica)
         return relevant
 
+    def relevant_findings_of(self, name: str, promises: Collection[str], explanation: Explanation) -> list[Finding]:
+        """Return the findings of one workload or store that a failure cites, or that explain one of the promises."""
+        if store := self._stores.get(name):
+            findings = store.findings(Deadline(MEMBER_QUERY_TIMEOUT_S))
+        else:
+            declared = findings_by_entry(self._namespace, self._system.profile).get(name, ())
+            findings = [finding for finding in declared if finding.rule is not rules.ONE_NODE]
+        relevant = []
+        for finding in findings:
+            if finding.is_lasting and (is_cited(finding, explanation) or self._explains(finding, promises)):
+                relevant.append(finding)
+        if not store and any(finding.rule is rules.SINGLE_REPLICA for finding in relevant):
+            relevant.extend(finding for finding in findings if finding.rule.hidden_by_single_replica)
+        return relevant
+
     def settings_fingerprint(self) -> str:
         """Return a text that changes when a finding is fixed, even if only in a running server."""
         codes = {finding.code for finding in self.findings}

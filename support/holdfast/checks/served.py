@@ -155,6 +155,8 @@ def _fault_statistics(incident: Incident) -> RequestStatistics:
     causes: Sequence[str] = ()
     if isinstance(incident, Failover) and incident.noun == CACHE and _has_application(incident):
         causes = find_pods_out_of_service(incident).complaints()
+    if any(attempt.failed and attempt.end >= incident.fault_started_at for attempt in attempts):
+        causes = [*causes, *incident.blame_known_causes()]
     steady = [attempt for attempt in attempts if attempt.extra != "dense"]
 
     def count() -> RequestStatistics:
@@ -393,7 +395,7 @@ def has_no_gap_longer_than(seconds: float) -> ComplaintMatcher[RequestStatistics
                 prefix = f"{endpoint}: " if len(gaps) > 1 else ""
                 long_gaps[f"{prefix}no request succeeded for {format_downtime(gap.lower, gap.upper)}"] = gap
         if broken := [message for message, gap in long_gaps.items() if gap.lower - statistics.pause > seconds]:
-            return broken
+            return [*broken, *statistics.causes]
         raise Unknown(
             f"{'; '.join(long_gaps)}. That is too close to the limit of {seconds:g} s to tell, as no request was sent "
             f"for {statistics.pause:.2f} s: run it again, or raise the request rate"

@@ -18,7 +18,7 @@ from holdfast.base.explanation import Advice, Explanation
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, eventually
 from holdfast.clients.sql import SqlError
-from holdfast.failover.base_store import find_any_store
+from holdfast.failover.base_store import BaseStore, find_any_store
 from holdfast.failover.health_checks import reject_data_loss_risk, require_one_primary_under_traffic
 from holdfast.failover.led_store import Leadership, LedStore, store_of, takeover_budget
 from holdfast.failover.writers import EndpointWriters
@@ -87,8 +87,19 @@ def prepare_store_incident(world: World, noun: str) -> Incident:
 
     warm_up(world)
     incident = store.incident(world)
-    incident.known_downtime_causes = downtime_causes
+    incident.known_downtime_causes = [*downtime_causes, *_single_server_causes(store)]
     return incident
+
+
+def _single_server_causes(store: BaseStore) -> list[str]:
+    """Return a finding if the store has one server and no failover, so that it is down while that server is.
+
+    The general scenarios for such a store get none, because their limits allow for a restart.
+    """
+    if store.system.subject or not store.entry.no_failover or len(store.holders()) != 1:
+        return []
+    text = f'the {store.entry.noun} "{store.name}" has only one server and no failover, so nothing can take over'
+    return [rules.NO_FAILOVER.found(text).of(store.name)]
 
 
 @dataclass(slots=True)

@@ -19,6 +19,7 @@ from holdfast.report.attach import attach_text
 from holdfast.report.attempts import settings_at_last_failure
 from holdfast.report.labels import bare_name_of, promise_of
 from holdfast.runner.feature_targets import target_of_feature
+from holdfast.runner.similar_promises import similar_promises
 from holdfast.runner.tags import promise_ids
 from holdfast.scenario.judging.blame import is_cited, suggested_fixes
 from holdfast.scenario.world import World
@@ -71,7 +72,7 @@ def _set_advice(world: World, scenario: Any, since: datetime) -> None:
         scenario.advice[""] = Advice(prove=rerun_command, look_at=logs)
         findings_by_promise: dict[str, list[Finding]] = {}
         for step in failed_steps:
-            findings = _findings_for(step, assessment)
+            findings = _findings_for(scenario, step, assessment)
             if findings is None:
                 continue
             for promise in dict.fromkeys((promise_of(step), "")):
@@ -81,7 +82,7 @@ def _set_advice(world: World, scenario: Any, since: datetime) -> None:
             scenario.settings = assessment.settings_fingerprint()
 
 
-def _findings_for(step: Any, assessment: Assessment) -> list[Finding] | None:
+def _findings_for(scenario: Any, step: Any, assessment: Assessment) -> list[Finding] | None:
     """Return the findings whose fixes to suggest for a failed step, or None if the step gets no advice of its own."""
     if step.exception is None:  # such as an undefined step
         return None
@@ -89,7 +90,12 @@ def _findings_for(step: Any, assessment: Assessment) -> list[Finding] | None:
     blamed = getattr(step, "blamed", ())
     if isinstance(step.exception, AssertionError):
         promises = [promise_of(step)] if promise_of(step) else promise_ids(assessment.world.tags or ())
-        return assessment.relevant_findings(promises, explanation, blamed)
+        findings = assessment.relevant_findings(promises, explanation, blamed)
+        if not promises:
+            with _errors_as_attachment():  # a store that is still down must not cost the fixes that are known
+                for name, similar in similar_promises(assessment.world, scenario, step).items():
+                    findings.extend(assessment.relevant_findings_of(name, similar, explanation))
+        return findings
     # An inconclusive step has broken no promise, so only the findings count that its error names as obstacles.
     obstacles = [finding for finding in blamed if is_cited(finding, explanation)]
     return assessment.relevant_findings((), explanation, obstacles) if obstacles else None

@@ -341,6 +341,10 @@ class Incident:
         del seen, limit
         return self.causes
 
+    def blame_known_causes(self) -> list[str]:
+        """Record and return the causes of downtime that were known before the fault."""
+        return record_causes(self.world, self.known_downtime_causes)
+
     def figures(self, limit: float) -> Sequence[ReportRow]:
         """Return extra (label, value) rows for the report's table about the fault. By default there are none."""
         del limit
@@ -364,10 +368,14 @@ class WorkloadIncident(Incident):
         current ones.
         """
         del seen, limit
-        causes = [*self.causes, *record_causes(self.world, [*self.known_downtime_causes, *self._single_replicas()])]
+        causes = [*self.causes, *self.blame_known_causes()]
         for workload in self.system.workloads:
             causes.extend(workload.problems(Deadline(_HEALTH_CHECK_TIMEOUT_S)))
         return causes
+
+    def blame_known_causes(self) -> list[str]:
+        """Record and return the causes of downtime that were known before the fault, including a single replica."""
+        return record_causes(self.world, [*self.known_downtime_causes, *self._single_replicas()])
 
     def _single_replicas(self) -> list[Finding]:
         """Return a finding for each workload of a website whose only pod the fault has hit, unless that is known."""

@@ -158,3 +158,12 @@ def test_a_sidecars_hook_does_not_clear_the_server(tmp_path, home):
     assert "no preStop hook" in "".join(causes._early_exit_findings(system, "server"))
     sidecar["lifecycle"], server["lifecycle"] = {}, sidecar["lifecycle"]
     assert not causes._early_exit_findings(system, "server")
+
+
+def test_a_teams_own_scenario_gets_the_fixes_of_a_similar_promise(tmp_path, home, monkeypatch):
+    world = world_of(tmp_path, home, PROFILE)
+    shipped = red(world, "@WB-105").advice[""].changes
+    monkeypatch.setattr(advising, "similar_promises", lambda *_: {"front": ["WB-105"], "server": ["WB-105"]})
+    assert red(world, "").advice[""].changes == shipped != ()
+    assert red(world, "", lambda: causes_of_errors(world, CUT)).advice[""].changes.count(shipped[0]) == 1
+    assert not codes(red(world, "", error=Unknown("Our own trouble.")))
