@@ -12,7 +12,7 @@ downtime:
     successes: [2749, 855]
     measured: [0.0017, 75.3015]
     warm_up_ended: 5.75
-    judged_at: 76.1813
+    judged_at: 75.7813
     gave_up: false
     stopped: false
     rate_requests: [200 at 0.00, 0 at 5.35, 200 dense at 5.75, 0 at 75.38]
@@ -22,7 +22,7 @@ downtime:
     successes: [2749, 855]
     measured: [0.0017, 75.3015]
     warm_up_ended: 5.75
-    judged_at: 76.1813
+    judged_at: 75.7813
     gave_up: false
     stopped: false
     rate_requests: [200 at 0.00, 0 at 5.35, 200 dense at 5.75, 0 at 75.38]
@@ -32,7 +32,7 @@ downtime:
     successes: [2749, 855]
     measured: [0.0017, 75.3015]
     warm_up_ended: 5.75
-    judged_at: 76.1813
+    judged_at: 75.7813
     gave_up: false
     stopped: false
     rate_requests: [200 at 0.00, 0 at 5.35, 200 dense at 5.75, 0 at 75.38]

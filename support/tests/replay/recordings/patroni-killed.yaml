@@ -12,7 +12,7 @@ downtime:
     successes: [732, 1112]
     measured: [0.0032, 18.403]
     warm_up_ended: 3.8
-    judged_at: 19.2228
+    judged_at: 18.8228
     gave_up: false
     stopped: false
     rate_requests: [200 at 0.00, 0 at 3.40, 200 dense at 3.80, 0 at 18.42]
@@ -22,7 +22,7 @@ downtime:
     successes: [732, 1112]
     measured: [0.0032, 18.403]
     warm_up_ended: 3.8
-    judged_at: 19.2228
+    judged_at: 18.8228
     gave_up: false
     stopped: false
     rate_requests: [200 at 0.00, 0 at 3.40, 200 dense at 3.80, 0 at 18.42]
@@ -32,7 +32,7 @@ downtime:
     successes: [732, 1112]
     measured: [0.0032, 18.403]
     warm_up_ended: 3.8
-    judged_at: 19.2228
+    judged_at: 18.8228
     gave_up: false
     stopped: false
     rate_requests: [200 at 0.00, 0 at 3.40, 200 dense at 3.80, 0 at 18.42]

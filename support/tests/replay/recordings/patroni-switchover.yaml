@@ -12,7 +12,7 @@ downtime:
     successes: [856, 930]
     measured: [0.0008, 15.3829]
     warm_up_ended: 3.8
-    judged_at: 16.1932
+    judged_at: 15.7932
     gave_up: false
     stopped: false
     rate_requests: [200 at 0.00, 0 at 3.40, 200 dense at 3.80, 0 at 15.39]
@@ -22,7 +22,7 @@ downtime:
     successes: [856, 930]
     measured: [0.0008, 15.3829]
     warm_up_ended: 3.8
-    judged_at: 16.1932
+    judged_at: 15.7932
     gave_up: false
     stopped: false
     rate_requests: [200 at 0.00, 0 at 3.40, 200 dense at 3.80, 0 at 15.39]
@@ -32,7 +32,7 @@ downtime:
     successes: [856, 930]
     measured: [0.0008, 15.3829]
     warm_up_ended: 3.8
-    judged_at: 16.1932
+    judged_at: 15.7932
     gave_up: false
     stopped: false
     rate_requests: [200 at 0.00, 0 at 3.40, 200 dense at 3.80, 0 at 15.39]

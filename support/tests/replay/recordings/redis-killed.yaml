@@ -12,7 +12,7 @@ downtime:
     successes: [644, 1010]
     measured: [0.0004, 42.0892]
     warm_up_ended: 3.95
-    judged_at: 43.3005
+    judged_at: 42.9005
     gave_up: false
     stopped: false
     rate_requests: [200 at 0.00, 0 at 2.75, 200 dense at 3.95, 0 at 42.10]
@@ -22,7 +22,7 @@ downtime:
     successes: [644, 1010]
     measured: [0.0004, 42.0892]
     warm_up_ended: 3.95
-    judged_at: 43.3005
+    judged_at: 42.9005
     gave_up: false
     stopped: false
     rate_requests: [200 at 0.00, 0 at 2.75, 200 dense at 3.95, 0 at 42.10]
@@ -32,7 +32,7 @@ downtime:
     successes: [644, 1010]
     measured: [0.0004, 42.0892]
     warm_up_ended: 3.95
-    judged_at: 43.3005
+    judged_at: 42.9005
     gave_up: false
     stopped: false
     rate_requests: [200 at 0.00, 0 at 2.75, 200 dense at 3.95, 0 at 42.10]
@@ -51,7 +51,7 @@ downtime_if_giving_up_early:
     successes: [644, 0]
     measured: [0.0004, 22.8997]
     warm_up_ended: 3.95
-    judged_at: 24.1005
+    judged_at: 23.7005
     gave_up: true
     stopped: false
     rate_requests: [200 at 0.00, 0 at 2.75, 200 dense at 3.95, 0 at 22.90]

@@ -12,7 +12,7 @@ downtime:
     successes: [354, 978]
     measured: [0.0004, 10.7006]
     warm_up_ended: 3.95
-    judged_at: 11.95
+    judged_at: 11.55
     gave_up: false
     stopped: false
     rate_requests: [200 at 0.00, 0 at 2.75, 200 dense at 3.95, 0 at 10.75]
@@ -22,7 +22,7 @@ downtime:
     successes: [354, 978]
     measured: [0.0004, 10.7006]
     warm_up_ended: 3.95
-    judged_at: 11.95
+    judged_at: 11.55
     gave_up: false
     stopped: false
     rate_requests: [200 at 0.00, 0 at 2.75, 200 dense at 3.95, 0 at 10.75]
@@ -32,7 +32,7 @@ downtime:
     successes: [354, 978]
     measured: [0.0004, 10.7006]
     warm_up_ended: 3.95
-    judged_at: 11.95
+    judged_at: 11.55
     gave_up: false
     stopped: false
     rate_requests: [200 at 0.00, 0 at 2.75, 200 dense at 3.95, 0 at 10.75]
