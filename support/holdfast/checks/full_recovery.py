@@ -2,23 +2,28 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from dataclasses import replace
+from datetime import datetime
 from functools import partial
 
 from holdfast.base.english import the
-from holdfast.base.errors import Broken
+from holdfast.base.errors import Broken, Unknown
+from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
 from holdfast.checks import cold_start
+from holdfast.checks.lost_pods import lost_pods
 from holdfast.checks.workloads import hung_pod, liveness, replacement
 from holdfast.failover.base_store import BaseStore
 from holdfast.report.inferences import attach_inference
 from holdfast.scenario.incident import Incident
 from holdfast.scenario.injection import injector as fault_injection
-from holdfast.scenario.platform.workloads import Workload, have_all_pods_ready
+from holdfast.scenario.platform.workloads import Pod, Workload, have_all_pods_ready
 from holdfast.scenario.world import World
 
 WHOLE_SYSTEM, WEBSITE = "whole system", "website"
 _LAST_CHECK_S = 2.0  # how long a store is still polled if its limit has already passed
+_TIMESTAMP_PRECISION_S = 1.0  # Kubernetes records whole seconds
 
 
 class PodsLostAtOnce:
@@ -113,6 +118,41 @@ def _assert_pods_recovered(world: World, name: str, limit: float) -> None:
         replacement.assert_replaced(world, name, limit)
         replacement.assert_all_replicas(world, name)
     elif world.things.find(PodsLostAtOnce):
-        replacement.await_all_replicas(world, name, max(0.0, limit - _seconds_since_last_fault(world)))
+        _assert_lost_pods_are_back(world, name, limit)
     else:
         replacement.await_all_replicas(world, name, limit)
+
+
+def _assert_lost_pods_are_back(world: World, name: str, limit: float) -> None:
+    """Raise Broken unless all replicas are ready within `limit` seconds of a crash, or of the loss of every pod."""
+    parts = world.installation.parts
+
+    def find_problems(_: Deadline) -> list[str]:
+        state = parts.state(name)
+        return [*state.complaints(), *(f"{pod.name} has not come back" for pod in lost_pods(world, state.ready))]
+
+    are_ready: ComplaintMatcher[list[str]] = without_complaints("all replicas ready", list)
+    remaining = max(0.0, limit - _seconds_since_last_fault(world))
+    world.eventually(find_problems, are_ready, remaining, f"{the(name, 'The')} is not healthy again within {limit:g} s")
+    if not remaining:
+        assert_were_ready_in_time(world, name, parts.ready_pods(name), limit, elapsed=_seconds_since_last_fault(world))
+
+
+def assert_were_ready_in_time(world: World, name: str, pods: Sequence[Pod], limit: float, *, elapsed: float) -> None:
+    """Judge a limit that earlier steps have used up, by the times at which these pods became ready.
+
+    `elapsed` is the time since the fault. Raise Broken if a pod was late, and Unknown if that cannot be decided.
+    """
+    remedy = "Put this step directly after the fault."
+    if not pods or not all(pod.ready_since for pod in pods):
+        raise Unknown(f"The limit of {limit:g} s had passed before {the(name)} was checked. {remedy}")
+    last = max(pods, key=lambda pod: pod.ready_since)
+    ready_for = world.installation.cluster.now() - datetime.fromisoformat(last.ready_since)
+    took = elapsed - ready_for.total_seconds()
+    message = f"The pod {last.name} of {the(name)} became ready {took:.0f} s after the fault. The limit is {limit:g} s."
+    if took > limit + _TIMESTAMP_PRECISION_S:
+        raise Broken(message)
+    if took > limit - _TIMESTAMP_PRECISION_S:
+        raise Unknown(f"{message} That is too close to decide afterwards. {remedy}")
+    statement = f"The pods of {the(name)} were ready within {limit:g} s"
+    attach_inference(statement, f"the times of their Ready conditions, read {elapsed:.0f} s after the fault")

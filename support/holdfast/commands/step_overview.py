@@ -22,12 +22,13 @@ _OWN_TOPIC = "Your own steps"
 # Each topic with its files in steps/, in the order in which a scenario needs them.
 _TOPICS = {
     "Journeys: the actions in your profile": ("journey",),
+    "Pages": ("page",),
     "Traffic": ("traffic", "session"),
     "Faults": ("failure", "provider"),
     "Downtime, recovery and data loss": ("outcome", "recovery"),
     "Deployments and maintenance": ("release",),
     "Background jobs and queues": ("job", "queue"),
-    "Health": ("lookup", "platform"),
+    "Health": ("readiness", "lookup", "platform"),
     "Ingress and network": ("entrance",),
     "Capacity and configuration": ("capacity", "configuration"),
     "Metrics, logs and refused requests": ("health", "refusal"),

@@ -19,7 +19,7 @@ from holdfast.report.attach import attach_table
 from holdfast.report.caveats import attach_caveat
 
 
-def perform(customer: Customer, script: Script, sentence: str) -> None:
+def perform(customer: Customer, script: Script, sentence: str) -> ActionResult:
     """Perform the script once, and register the removal of what it has created.
 
     Raises Broken for an unexpected response, and Unknown if the customer could not sign in.
@@ -36,7 +36,7 @@ def perform(customer: Customer, script: Script, sentence: str) -> None:
     _register_removals(customer, script, result, leftover_counters, started_at)
     _attach_requests(script, result)
     if result.step < 0:
-        return
+        return result
     if _is_rejected_sign_in(customer, script.steps[result.step], result.status):
         headline = f'holdfast could not sign in to the website in the step "{sentence}".'
         remedy = "Check the account, its password and this action in the profile."

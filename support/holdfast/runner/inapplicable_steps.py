@@ -22,6 +22,7 @@ from holdfast.profiles.subject import narrow_profile
 from holdfast.profiles.systems import SYSTEMS, systems_in
 from holdfast.report.labels import system_of
 from holdfast.runner import vocabulary
+from holdfast.runner.basic_steps import find_unopened_pages, why_cannot_run
 from holdfast.runner.feature_targets import ANY_STORE, runs_for
 from holdfast.runner.own_steps import (
     has_no_new_wording,
@@ -64,6 +65,8 @@ def find_inapplicable_steps(scenarios: Sequence[Any], step_registry: StepRegistr
     scenario_errors: list[str] = []
     for scenario, targets in targeted:
         scenario_errors += _find_journey_errors(scenario, targets, step_registry)
+        if targets:
+            scenario_errors += find_unopened_pages(scenario)
         for profile in filter(None, (target.profile for target in targets)):
             scenario_errors += find_missing_steps(scenario, profile)
             scenario_errors += _find_unclear_members(scenario, profile, step_registry)
@@ -238,7 +241,10 @@ class _StepChecker:
         values = {argument.name: argument.value for argument in arguments}
         if isinstance(values.get("victim"), Victim) and (reason := _why_fault_unsupported(values)):
             return f"cannot be done: {reason}."
-        if is_general and (noun := target.find_missing_part(reading.text)):
+        if target.profile and (reason := why_cannot_run(reading, target.profile)):
+            return reason
+        quotes_a_page = "path" in values or "text" in values  # a "cache" in there is no part of the platform
+        if is_general and not quotes_a_page and (noun := target.find_missing_part(reading.text)):
             return f"refers to the {noun}, which {target.title} does not have. {_missing_part_hint(target)}"
         return ""
 

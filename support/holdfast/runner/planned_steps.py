@@ -12,10 +12,13 @@ from math import inf
 from typing import Any
 
 from holdfast.base.errors import Unknown
+from holdfast.base.paths import is_user_feature
 from holdfast.checks import outcomes, served, shared_incidents
+from holdfast.checks.web.opened_page import PagesAreChecked
 from holdfast.checks.workloads.replacement import SampleStart
 from holdfast.failover.base_store import begin_writing, find_any_store
 from holdfast.failover.failover import Failover
+from holdfast.runner.basic_steps import checks_a_page
 from holdfast.runner.traffic_plan import EVERY_STREAM, JUDGING, PlannedStep, Role, TrafficPlan, mistakes_in, plan_of
 from holdfast.scenario.incident import Incident
 from holdfast.scenario.injection.injector import injector
@@ -51,6 +54,8 @@ def _begin(world: World, scenario: Any) -> TrafficPlan:
     if world.find_traffic():  # a team's hook has started it
         plan = replace(plan, steps=[])
     world.things.put(plan)
+    if is_user_feature(scenario.filename) and checks_a_page(scenario):
+        world.things.put(PagesAreChecked())
     if mistake := next(mistakes_in(plan), ""):
         raise Unknown(mistake)
     for fault in plan.with_role(Role.FAULT):
@@ -69,9 +74,12 @@ def _publish_other_streams(world: World) -> None:
 
 
 def _prepare_traffic(world: World, plan: TrafficPlan) -> None:
-    """Start the writers that later steps need, and keep the website's traffic running for every check."""
+    """Start the traffic that later steps need, and keep the website's traffic running for every check."""
     if streams.CUSTOMERS in plan.given_streams:
         streams.select(world, streams.CUSTOMERS)
+        if plan.adds_page_traffic and not world.find_traffic():
+            start_traffic(world, world.installation.customers("looking at pages"))
+            world.remarks.append("holdfast kept requesting the website's page, because no Given starts such traffic.")
         if plan.with_role(Role.REQUESTS) or len(plan.with_role(Role.DOWNTIME)) > 1:
             world.traffic.specification = replace(world.traffic.specification, continues_after_verdict=True)
     for noun in plan.added_streams:

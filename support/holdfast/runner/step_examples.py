@@ -25,6 +25,9 @@ from holdfast.runner.wording.words import preferred_spelling
 _SAMPLES = {
     "late": "200 milliseconds",
     "least": "1 second",
+    "path": "/",
+    "status": "200",
+    "text": "Welcome",
     "Duration": "30 seconds",
     "Percent": "1 %",
     "Count": "2",
@@ -113,6 +116,8 @@ def _parameter_values(
                 choices = ["95 %"]
             elif type_name in _SAMPLES:
                 choices = [_SAMPLES.get(name, _SAMPLES[type_name])]
+            elif not type_name and " page " in pattern and name in _SAMPLES:
+                choices = [_SAMPLES[name]]
             longer.extend({**values, name: choice} for choice in choices)
         combinations = longer
     return combinations

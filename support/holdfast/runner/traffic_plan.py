@@ -13,6 +13,7 @@ from pathlib import Path
 from typing import Any
 
 from holdfast.base.paths import is_user_feature
+from holdfast.checks.full_recovery import WEBSITE
 from holdfast.checks.outcomes import HOW_TO_WRITE
 from holdfast.checks.web.visitors import JOURNEY_KINDS
 from holdfast.profiles import Profile
@@ -109,6 +110,7 @@ class TrafficPlan:
     steps: Sequence[PlannedStep]
     profile: Profile
     is_released: bool = False  # the scenario has no new wording, so it may have been written for an earlier release
+    adds_page_traffic: bool = False  # holdfast acts as if the scenario began with "customers are looking at pages"
 
     def with_role(self, *roles: Role) -> list[PlannedStep]:
         """Return the steps that have one of these roles."""
@@ -128,8 +130,10 @@ class TrafficPlan:
 
     @property
     def given_streams(self) -> list[str]:
-        """The streams that the scenario's own steps start."""
-        return list(dict.fromkeys(step.stream for step in self.with_role(Role.TRAFFIC)))
+        """The streams that the scenario's own steps start, and the page traffic that stands in for a Given."""
+        names = [CUSTOMERS] if self.adds_page_traffic else []
+        names.extend(step.stream for step in self.with_role(Role.TRAFFIC))
+        return list(dict.fromkeys(names))
 
     @property
     def added_streams(self) -> list[str]:
@@ -197,7 +201,36 @@ def plan_of(scenario: Any, profile: Profile) -> TrafficPlan:
     if not is_user_feature(scenario.filename) or systems_in(profile.promises):
         return TrafficPlan([], profile)
     steps = [_plan_step(step, profile) for step in scenario.all_steps]
-    return TrafficPlan(steps, profile, is_released=has_no_new_wording(scenario))
+    plan = TrafficPlan(steps, profile, is_released=has_no_new_wording(scenario))
+    return replace(plan, adds_page_traffic=_may_add_page_traffic(plan) and _needs_page_traffic(plan))
+
+
+def _may_add_page_traffic(plan: TrafficPlan) -> bool:
+    """Return whether requests for the website's page can stand in for a missing Given."""
+    faults = plan.with_role(Role.FAULT)
+    if plan.is_released or not faults or len(plan.profile.web) != 1 or CUSTOMERS in plan.given_streams:
+        return False
+    if plan.before(faults[-1]).with_role(Role.UNKNOWN) or plan.after(faults[0]).with_role(Role.TRAFFIC):
+        return False
+    return not any(step.stream == CUSTOMERS for step in plan.with_role(Role.DATA))  # that step needs writes
+
+
+def _needs_page_traffic(plan: TrafficPlan) -> bool:
+    """Return whether a Then step judges the website's traffic, or a fault would otherwise lack traffic."""
+    faults = plan.with_role(Role.FAULT)
+    judged = {step.stream for step in plan.with_role(Role.DOWNTIME, Role.REQUESTS)}
+    if CUSTOMERS in judged or (EVERY_STREAM in judged and _hit_only_website(faults)):
+        return True
+    if plan.given_streams:
+        return False
+    if any(step.arguments.get("part") == WEBSITE for step in plan.steps):  # as in "the website is healthy"
+        return True
+    has_fault_under_traffic = any(fault.needs_traffic or "release" in fault.arguments for fault in faults)
+    return not plan.added_streams and (has_fault_under_traffic or EVERY_STREAM in judged)
+
+
+def _hit_only_website(faults: Sequence[PlannedStep]) -> bool:
+    return all(not fault.store and _mentions_website(fault.step) for fault in faults)
 
 
 def _plan_step(step: Any, profile: Profile) -> PlannedStep:
@@ -310,8 +343,7 @@ def _why_no_evidence(plan: TrafficPlan, step: PlannedStep) -> str:
             remedy += ' Without a fault, use "When customers are using the website for 1 minute".'
         return f"judges a fault, and there is none. {remedy}"
 
-    hits_only_website = all(not fault.store and _mentions_website(fault.step) for fault in faults)
-    needs_customers = step.stream == CUSTOMERS or (step.stream == EVERY_STREAM and hits_only_website)
+    needs_customers = step.stream == CUSTOMERS or (step.stream == EVERY_STREAM and _hit_only_website(faults))
     if needs_customers and CUSTOMERS not in earlier.given_streams:
         return f"needs traffic to the website. {_ADD_CUSTOMERS}"
     streams = [*plan.given_streams, *plan.added_streams]

@@ -74,6 +74,13 @@ def test_the_table_names_only_step_functions_that_exist() -> None:
         ([WRITING, BROWSING, CRASH, ACCEPTS], [], ["database"]),
         ([BROWSING, WRITING, DEPLOY, NO_ERRORS], [], ["customers", "database"]),
         ([BROWSING, WRITING, CRASH, "Then users see no errors"], [], ["customers"]),
+        ([CRASH, BACK], [], ["customers"]),
+        ([DEPLOY, NO_ERRORS], [], ["customers"]),
+        (["Given the website is healthy", CRASH, NO_ERRORS], [], ["customers"]),
+        ([DEPLOY, "Then the website has 2 ready pods"], [], ["customers"]),
+        ([WRITING, CRASH, "Then the website stays up"], [], ["customers"]),
+        ([CRASH, "Then the site is down for less than 5s"], [], ["customers"]),
+        ([WRITING, "When all website pods are killed", NO_ERRORS], [], ["customers", "database"]),
         ([CRASH, NO_ERRORS], ["database"], ["database"]),
         ([CRASH, "Then the database is healthy again within 60 seconds"], ["database"], ["database"]),
     ],
@@ -90,12 +97,8 @@ def test_the_last_step_judges_the_traffic_that_it_names(steps: list[str], added:
     ("steps", "remedy"),
     [
         ([BROWSING, NO_ERRORS], "Add a When step"),
-        ([CRASH, BACK], "Given customers are using the website"),
-        ([DEPLOY, NO_ERRORS], "Given customers are using the website"),
-        ([WRITING, CRASH, "Then the website stays up"], "needs traffic to the website"),
-        ([CRASH, "Then the site is down for less than 5s"], "needs traffic to the website"),
-        ([WRITING, CRASH, BACK], "needs traffic to the website"),
-        ([WRITING, "When all website pods are killed", NO_ERRORS], "needs traffic to the website"),
+        ([CRASH, "Then everything that was confirmed to customers is stored exactly once"], "needs traffic"),
+        ([DEPLOY, NO_ERRORS, NO_LOSS], "nothing is written"),
         ([BROWSING, DEPLOY, "Then the database has lost no data"], "only holdfast's own writes"),
         ([BROWSING, DEPLOY, NO_LOSS], "nothing is written"),
         ([BROWSING, DEPLOY, ELECTED], "needs a fault in the primary"),
@@ -105,6 +108,21 @@ def test_the_last_step_judges_the_traffic_that_it_names(steps: list[str], added:
 def test_a_step_with_nothing_to_judge_is_rejected(steps: list[str], remedy: str) -> None:
     (error,) = find_missing_steps(scenario_of(*steps), PROFILE)
     assert remedy in error
+
+
+@pytest.mark.parametrize(
+    ("steps", "starts"),
+    [
+        ([CRASH, BACK], True),
+        (["When the leading database crashes", BACK], False),
+        (["Given our own tool runs", CRASH, BACK], False),
+    ],
+)
+def test_page_traffic_stands_in_for_a_given_only_in_new_wordings(steps: list[str], starts: bool) -> None:
+    scenario, world = scenario_of(*steps), world_of(FakeApi(), PROFILE, "")
+    with mock.patch.object(world.installation, "customers") as start, mock.patch.object(planned_steps, "start_traffic"):
+        planned_steps.run_step(world, scenario, scenario.steps[-2], mock.Mock())
+    assert start.call_args_list == ([mock.call("looking at pages")] if starts else [])
 
 
 def test_a_step_that_holdfast_does_not_know_may_supply_what_is_missing() -> None:
@@ -142,9 +160,9 @@ def test_the_time_to_be_healthy_again_counts_from_the_crash(monkeypatch: pytest.
     world = world_of(FakeApi(), PROFILE, "")
     world.things.put(full_recovery.PodsLostAtOnce())
     monkeypatch.setattr(full_recovery, "_seconds_since_last_fault", lambda _: 25.0)
-    with mock.patch.object(full_recovery.replacement, "await_all_replicas") as wait:
+    with mock.patch.object(type(world), "eventually") as wait:
         full_recovery.assert_fully_recovered(world, "website", 30.0)
-    wait.assert_called_with(world, mock.ANY, 5.0)
+    wait.assert_called_with(mock.ANY, mock.ANY, 5.0, mock.ANY)
 
 
 def test_each_stream_keeps_its_own_state_and_gets_the_incident() -> None:

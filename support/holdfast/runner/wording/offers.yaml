@@ -33,7 +33,7 @@ needs:
   workloads.autoscaler:
     [autoscaler, number of pods, a rush, the rush, enough pods, one pod too few, one pod too many]
   workloads.reaches: [try to reach, every attempt is blocked]
-  web: [customer, customers, requests to the other pods, hanging pod, DNS]
+  web: [customer, customers, requests to the other pods, hanging pod, DNS, the page, the response status]
   workloads: [a new version, a version, the deployment, the release, two pods, the second pod, every pod uses]
   web.job: [job, jobs]
   web.sign_in: [signed in, signed out]
@@ -58,4 +58,5 @@ needs:
 first:
   - customers are using the website
   - after the failure has ended
-  - the website is healthy again
+  - the website is healthy
+  - the website has

@@ -230,6 +230,8 @@ class Browser:
         url, host, home = request.url, request.url.netloc.decode(), self._is_own_site(request.url)
         default_port = 443 if url.scheme == "https" else 80
         spellings = {host, host if url.port else f"{host}:{default_port}"}
+        if not home and step.get("stays_on_site"):
+            raise UnexpectedResponse("a page of the website", f"a redirect to {host}, which holdfast does not follow")
         if not home and spellings.isdisjoint(map(str.lower, self.site["hosts"])):
             raise UnexpectedResponse("a URL on the website, or on a host that an action names", f"a URL on {host}")
         headers = {"host": host, "accept": _ACCEPT_JSON, **(self.headers if home else {})}

@@ -13,6 +13,7 @@ from collections import ChainMap, Counter
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import asdict, dataclass, field
 from typing import Any
+from urllib.parse import urlsplit
 
 from ..masking import redacted_excerpt
 from ..web import TOO_MANY_REQUESTS
@@ -54,6 +55,20 @@ class ActionResult:
     places: dict[str, int] = field(default_factory=dict)  # those occurrences by location, if the step sets `closely`
     # By the number of a write that was sent: its outcome, and what is needed to find it again.
     writes: dict[str, dict[str, Any]] = field(default_factory=dict, repr=False)
+    page: dict[str, Any] = field(default_factory=dict, repr=False)  # a `PageSnapshot`, if a step sets `keeps_page`
+
+
+@dataclass(slots=True)
+class PageSnapshot:
+    """A response that later steps of a scenario check."""
+
+    status: int  # 0 if there was no response
+    summary: str  # for messages, with secrets masked
+    text: str = field(default="", repr=False)
+    seconds: float = 0.0
+    timed_out: bool = False
+    led_to_sign_in: bool = False
+    why_unreadable: str = ""
 
 
 class Performer:
@@ -95,10 +110,14 @@ class Performer:
             hidden |= self._secrets_to_redact(result, values, steps)
             browser.cache = cache if step.get("shared", True) else None
             confirmation = ""
+            started_at = time.monotonic()
             try:
                 _assign_step_values(step, values, seq)
                 response = await _retry_step(visit, step, values)
                 _record_response(result, response, values, step)
+                if step.get("keeps_page"):
+                    hidden |= self._secrets_to_redact(result, values, steps)
+                    result.page = asdict(_snapshot(response, time.monotonic() - started_at, hidden))
                 if step["confirms"]:  # shown if the write turns out lost
                     confirmation = redacted_excerpt(
                         str(response), hidden | self._secrets_to_redact(result, values, steps)
@@ -114,6 +133,8 @@ class Performer:
                 result.came = redacted_excerpt(mismatch.actual, hidden)
                 result.filled = redacted_excerpt(self._describe_path_values(step, values, steps), unwritten)
                 _record_response(result, mismatch.response, values, step)
+                if step.get("keeps_page") and mismatch.response:
+                    result.page = asdict(_snapshot(mismatch.response, time.monotonic() - started_at, hidden))
             if result.step >= 0:  # an earlier value would name another record, which must not be removed
                 same_write = [later for later in steps[number:] if set(later["writes"]) & set(step["writes"])]
                 for name in _names_kept_by([step, *same_write]):
@@ -174,6 +195,23 @@ class Performer:
         tokens += [str(values.get(name)) for name in self._token_names(steps)]
         tokens += [str(values.get(name)) for name in self._private]
         return {*map(str.strip, self._secrets.values()), *(token for token in tokens if len(token) >= _SHORTEST_HIDDEN)}
+
+
+def _snapshot(response: StepResponse, seconds: float, hidden: set[str]) -> PageSnapshot:
+    """Return what later steps need of a response. Its summary shows none of the `hidden` strings."""
+    why_unreadable = response.document.unreadable_reason(as_text=True, as_json=False, as_page=True)
+    summary = str(response)
+    if response.was_redirected:
+        summary = f"a redirect to {urlsplit(response.url).path}, then {summary}"
+    return PageSnapshot(
+        response.status,
+        redacted_excerpt(summary, hidden),
+        text="" if why_unreadable else response.text,
+        seconds=seconds,
+        timed_out=response.reply.timed_out,
+        led_to_sign_in=response.was_redirected and response.is_sign_in,
+        why_unreadable=why_unreadable,
+    )
 
 
 def _cookie_values(result: ActionResult) -> list[str]:
