@@ -375,3 +375,12 @@ def test_one_run_reports_every_kind_of_mistake(tmp_path: Path) -> None:
     output = ended.stdout + ended.stderr
     assert ended.returncode == ExitCode.USAGE, output
     assert set(re.findall(r"my\.feature:(\d+): ", output)) == {"4", "5", "6", "7"}, output
+
+
+def test_every_step_in_the_readme_has_one_meaning() -> None:
+    readme = (project_dir() / "README.md").read_text()
+    block = readme.partition("## Write a scenario")[2].split("```")[1].removeprefix("gherkin")
+    lines = list(filter(None, block.splitlines()))
+    assert len(lines) > 15
+    with steps_for(redis={"sessions": {"statefulset": "redis", "service": "redis"}}):
+        assert [line for line in lines if len(meanings(line)) != 1] == []
