@@ -10,6 +10,7 @@ from dataclasses import dataclass, field
 from hamcrest import equal_to, not_
 
 from holdfast.base.errors import unsafe_target
+from holdfast.base.explanation import Explanation
 from holdfast.base.waiting import Deadline
 from holdfast.faults import scripts
 from holdfast.faults.intents import InContainer, Remedy
@@ -25,6 +26,7 @@ from holdfast.kube.workloads import is_ready
 _COMMAND_TIMEOUT_S = 10.0  # the commands take milliseconds
 _MAX_ERROR_CHARS = 2000
 _EXEC_FAILED_STATUS = 500  # the container runtime could not start the command
+_NODE_AGENT_REMEDY = "with `allow.node_agent` in the profile, holdfast can freeze the whole container from its node"
 _STOPPED = "T"  # the state that /proc shows for a stopped process
 # Exited meanwhile: the child of a stopped process stays a zombie.
 _EXITED_STATES = {"gone", "Z"}
@@ -108,7 +110,15 @@ class ProcessesFrozen:
 
     def inject(self, cluster: Cluster) -> None:
         for place in self.places:
-            output = output_of(cluster, place, scripts.freeze(self.processes, self.seconds, place.port))
+            try:
+                output = output_of(cluster, place, scripts.freeze(self.processes, self.seconds, place.port))
+            except FaultFailed as error:
+                # A shipped scenario is skipped beforehand by @needs.freezing, but a team's may lack that tag.
+                reason = why_cannot_freeze(cluster, place, self.processes)
+                if not reason:
+                    raise
+                headline = f"holdfast could not make {place} hang: {reason}."
+                raise FaultFailed(Explanation(headline, remedies=[_NODE_AGENT_REMEDY])) from error
             self._pids[place] = [int(pid) for pid in output.split()]
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:

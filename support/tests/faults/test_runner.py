@@ -5,6 +5,7 @@ from __future__ import annotations
 import subprocess
 from collections.abc import Sequence
 from pathlib import Path
+from types import SimpleNamespace
 from unittest.mock import MagicMock
 
 import pytest
@@ -17,6 +18,7 @@ from holdfast.faults.nodes import ClusterPowerOff, NodeFault
 from holdfast.faults.pods import PodDeleted
 from holdfast.faults.processes import ContainerRef, ProcessesFrozen
 from holdfast.faults.proof import FaultFailed
+from holdfast.faults.scripts import PROCESS_1
 from holdfast.kube.errors import ApiError, Unreachable
 from holdfast.kube.execution import ExecResult
 from holdfast.observer.observer import RespError
@@ -293,3 +295,10 @@ def test_a_cluster_power_off_records_how_to_restore_every_node() -> None:
     assert injection.proof == "3 nodes without power"
     assert "ready" in runs.end(injection)
     assert nodes.calls == ["power_off_all 120", "power_on_all"]
+
+
+def test_a_server_that_cannot_be_frozen_is_explained() -> None:
+    cluster = SimpleNamespace(exec=lambda *_, **__: ExecResult("", "", PROCESS_1))
+    with pytest.raises(FaultFailed, match=r"runs as PID 1.*shareProcessNamespace") as failure:
+        ProcessesFrozen([PLACE], [SERVER], 45).inject(cluster)
+    assert "allow.node_agent" in failure.value.explanation.remedies[0]
