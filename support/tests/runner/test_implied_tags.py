@@ -94,7 +94,10 @@ def test_plain_behave_selects_by_a_need_of_the_table(tags: str, has_it: bool) ->
     words = ["--dry-run", "--format=plain", f"--tags={tags}", "features/jewelry-shop/selling/background_work.feature"]
     ended = forked.run([sys.executable, "-m", "behave", *words], project_dir())
     assert ended.returncode == 0, ended.stdout + ended.stderr
-    assert ("The gold price is updated exactly" in ended.stdout, "Every sale gets" in ended.stdout) == (has_it, not has_it)
+    assert ("The gold price is updated exactly" in ended.stdout, "Every sale gets" in ended.stdout) == (
+        has_it,
+        not has_it,
+    )
 
 
 @pytest.mark.parametrize(

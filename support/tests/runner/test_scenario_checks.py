@@ -116,7 +116,11 @@ def test_an_undeclared_fault_is_refused_before_the_cluster_is_touched() -> None:
 
 @pytest.mark.process
 def test_a_dry_run_names_a_fault_that_cannot_happen_to_its_victim(tmp_path: Path) -> None:
-    faults = ["an instance of the website loses its power", "the release freezes for 5 seconds", "the leading database crashes"]
+    faults = [
+        "an instance of the website loses its power",
+        "the release freezes for 5 seconds",
+        "the leading database crashes",
+    ]
     scenarios = [f"  @disruptive\n  Scenario: {fault}\n    When {fault}\n" for fault in faults]
     (tmp_path / "my.feature").write_text("".join(["Feature: Mine\n", *scenarios]))
     command = [sys.executable, "-m", "behave", "--dry-run", "features/web", str(tmp_path / "my.feature")]

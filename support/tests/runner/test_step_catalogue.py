@@ -28,6 +28,8 @@ def test_every_step_has_an_explanation_and_an_example() -> None:
         word = sentence.partition(" ")[0]
         assert word in ("Given", "When", "Then"), sentence
         assert len(about) >= 3, f"{sentence}: an explanation, its function and an example"
+        if about[-1] == "    (no feature uses it)":  # test_tags.py lists the steps that are only for teams
+            continue
         assert about[-1].startswith(f"    e.g. {word} "), sentence
         of_a_team = ":SiteAction}" in sentence or "that it uses" in sentence  # it names what a team's profile has
         assert of_a_team or ".feature:" in about[-1]

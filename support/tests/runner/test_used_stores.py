@@ -45,7 +45,9 @@ def test_each_store_that_a_website_uses_crashes_and_falls_silent_by_its_name() -
                 for step in scenario.steps
                 if step.step_type == "when"
             ]
-            assert told == [f'the {noun} "{name}" that it uses {it}' for it in ("crashes", "does not respond for 30 seconds")]
+            assert told == [
+                f'the {noun} "{name}" that it uses {it}' for it in ("crashes", "does not respond for 30 seconds")
+            ]
             matches = [registry.find_match(SimpleNamespace(step_type="when", name=step_name)) for step_name in told]
             (crash,), (silence,) = (step_faults.resolve_step_faults(match, world) for match in matches)
             assert [[*hit.workloads(world.installation)] for hit in (crash, silence)] == [[name], ["site"]]

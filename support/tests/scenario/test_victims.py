@@ -9,7 +9,8 @@ from typing import Any
 from holdfast.base.errors import Unknown
 from holdfast.base.feature_files import read
 from holdfast.base.paths import project_dir
-from holdfast.runner.vocabulary import all_victims
+from holdfast.runner.own_steps import meaning_of
+from holdfast.runner.vocabulary import all_steps_loaded, all_victims
 from holdfast.scenario.injection.victim import PACKET_FAULT_TEXT, Victim
 from support.tests.explained import raises_explained
 
@@ -24,9 +25,12 @@ def happenings() -> Iterator[tuple[str, Victim, str]]:
     for file in sorted((project_dir() / "features").rglob("*.feature")):
         feature: Any = read(file)
         for step in (step for scenario in feature.walk_scenarios() for step in scenario.steps):
-            hit = next((candidate for candidate in VICTIMS if step.name.startswith(f"{candidate.name} ")), None)
-            if step.step_type == "when" and hit and not OWN_SENTENCE.search(step.name):
-                yield step.name, hit, step.name.removeprefix(f"{hit.name} ")
+            if step.step_type != "when":
+                continue
+            text = meaning_of(step)
+            hit = next((candidate for candidate in VICTIMS if text.startswith(f"{candidate.name} ")), None)
+            if hit and not OWN_SENTENCE.search(text):
+                yield text, hit, text.removeprefix(f"{hit.name} ")
 
 
 def trouble(what: str) -> str:
@@ -34,7 +38,8 @@ def trouble(what: str) -> str:
 
 
 def test_every_feature_uses_only_supported_faults() -> None:
-    found = list(happenings())
+    with all_steps_loaded():
+        found = list(happenings())
     wrong = [
         name
         for name, hit, what in found
