@@ -343,17 +343,17 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
         return failed
 
     def _print_undefined_steps(self) -> None:
-        """Suggest similar steps for each undefined one. For a team's own features, also print behave's snippets."""
+        """Print behave's snippets for a team's undefined steps. Suggestions come last, to stay on the screen."""
         if self.undefined_steps and self.config.show_snippets:
+            team_steps = [
+                step for step in self.undefined_steps if is_user_feature(step.filename) and not readings_of(step)
+            ]
+            print_undefined_step_snippets(team_steps, stream=sys.stdout, colored=False)
             suggestions = "\n".join(describe_undefined_steps(self.undefined_steps, the_step_registry))
             sys.stdout.write(
                 f"\n{suggestions}\n`holdfast steps` lists all steps, and `holdfast steps WORD` searches them.\n"
                 "`holdfast upgrade` rewrites the steps of an earlier release.\n"
             )
-            team_steps = [
-                step for step in self.undefined_steps if is_user_feature(step.filename) and not readings_of(step)
-            ]
-            print_undefined_step_snippets(team_steps, stream=sys.stdout, colored=False)
         self.config.show_snippets = False
 
     def run_all(self) -> bool:

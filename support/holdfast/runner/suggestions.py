@@ -20,8 +20,9 @@ from holdfast.runner.inapplicable_steps import applicability_in
 from holdfast.runner.own_steps import readings_of
 from holdfast.runner.step_examples import unchecked_examples, with_sample_values
 from holdfast.runner.wording import similarity
-from holdfast.runner.wording.names import find_missing_store
+from holdfast.runner.wording.names import find_missing_store, short_site_name
 from holdfast.runner.wording.sentences import ONLY_SUGGESTED
+from holdfast.runner.wording.table import read_table
 from holdfast.runner.wording.tokens import Tokens, tokenize
 from holdfast.runner.wording.translator import Translator
 
@@ -30,6 +31,10 @@ _MAX_SUGGESTIONS = 3
 _MAX_READINGS = 12
 _MAX_LEFT_OUT = 4  # words in a row
 _TIME_LIMITS = {"when": ("for", "30", "seconds"), "then": ("within", "30", "seconds")}
+_ACTION_HINT = """\
+  To make this a step, name its requests under the website's `actions` in the profile (see journeys.md).
+  For example, `opens the cart: {get: /cart}` gives the step "a customer opens the cart"."""
+_JOURNEY_HINT = '  "Given customers are using the website" keeps repeating the actions that you list under `journey`.'
 
 
 class Suggester:
@@ -56,9 +61,24 @@ class Suggester:
             if problem == "undefined" and self._meaning_if_valid(step, step_type, step.name):
                 lines.append(f"  It exists as a {step_type.title()} step: {step_type.title()} {step.name}")
         lines += (f"  {note}" for note in self._notes_on_names(step))
+        if problem == "undefined" and len(lines) == 1 and self._is_business_action(step):
+            lines += [_ACTION_HINT, _JOURNEY_HINT] if step.step_type == "given" else [_ACTION_HINT]
+        if step.step_type == "when" and {"wait", "waits"} & set(tokenize(step.name)):
+            lines.append('  You need no step to wait: a Then step with "within" waits up to its limit.')
+        if not texts and self._translator:
+            heading = f"No step is similar. Common {keyword} steps:"
+            texts = self._first_valid(step, read_table("synonyms")["common"].get(step.step_type, ()), _MAX_SUGGESTIONS)
         if texts:
             lines += [f"  {heading}", *(f"    {keyword} {text}" for text in texts)]
         return "\n".join([*lines, ""])
+
+    def _is_business_action(self, step: Any) -> bool:
+        """Return whether a step has people do something that only the profile can define, such as placing orders."""
+        if self._translator is None or not any(profile.web for profile in self._translator.profiles):
+            return False
+        grammar, tokens = self._translator.grammar, tokenize(step.name)
+        action = grammar.words_after("actor", tokens)
+        return bool(action) and not grammar.mentions("about the platform", action)
 
     def _notes_on_names(self, step: Any) -> Iterator[str]:
         """Yield a warning if the suggestions may be about another store or website than the step names."""
@@ -73,7 +93,7 @@ class Suggester:
         for profile in self._translator.profiles:
             sites = list(profile.web)
             for site in sites[1:]:
-                if site in words:
+                if site in words or short_site_name(site) in words:
                     yield f'"The website" and its customers mean "{sites[0]}", the first under `web`, and not "{site}".'
                     yield "A feature in features/web/ runs once for each website."
 

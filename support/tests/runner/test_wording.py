@@ -30,6 +30,7 @@ from holdfast.runner.reading.mistakes import steps_in_descriptions, steps_withou
 from holdfast.runner.step_examples import example_steps
 from holdfast.runner.suggestions import Suggester
 from holdfast.runner.wording.notation import PHRASE_NAME
+from holdfast.runner.wording.sentences import BUILT_IN_PHRASES
 from holdfast.runner.wording.table import read_table
 from holdfast.runner.wording.translator import Translator
 from support.tests import forked
@@ -91,9 +92,48 @@ Then availability stays above 99% => the error rate stays below 1 %
 Then downtime is under 10s => the downtime is less than 10 seconds
 Then the site is down for no more than 5s => the downtime is at most 5 seconds
 Then the p99 latency stays below 500ms => 99 % of the served customers waited at most 500 milliseconds
+Given the team is reading open issues on the site => customers are looking at pages
+Given librarians keep opening the portal => customers are looking at pages
+When one of the two checkout pods crashes => an instance of the checkout crashes
+When both pods of the site crash => every instance of the website crashes
+Then no one ever gets an error page => no requests fail
+Then the market recovers on its own within 2 minutes => customers are served again within 2 minutes
+Then every committed record is still there afterwards => no data is lost
+Then the checkout pods have not been restarted => no pod of the checkout has restarted
+Given the market is up and running => the website is healthy
+Given checkout has at least two replicas => the checkout has at least 2 ready pods
+Then checkout is back to 2 replicas within 3 minutes => the checkout has 2 ready pods within 3 minutes
+When I open "/Issues?id=1" => a customer opens the page "/Issues?id=1"
+When I send a GET request to /API/5s. => a customer opens the page "/API/5s"
+When Alice visits the home page => the alice opens the page "/"
+Then the site is up and running => the website is healthy
+Then I get a 200 response => the response status is 200
+Then it loads in less than 3 seconds => the page loads within 3 seconds
+Then the page still mentions "Is <it> on / off?" => the page contains "Is <it> on / off?"
+Then I shouldn't see "Error" => the page does not contain "Error"
 """
 
 UNDEFINED = """
+Given the database has 2 replicas
+Then the database is still healthy
+When she visits "/account"
+Given nobody is browsing the site
+Given no users are browsing the site
+Given users are not browsing the site
+Given fifty users are browsing the site
+Given users are browsing slowly
+Given users are reading nothing
+Given users are reading and posting
+Given users are reading from Postgres
+Given users are opening accounts
+Given users are placing orders
+Given consumers are reading events
+Given a customer views the cart
+When one of the three checkout pods crashes
+When a pod of the store crashes
+Then somebody gets an error page
+Then nobody can use the site within 5 seconds
+Then it is back within 5 seconds
 When the primary does not crash
 When the primary crashes twice
 When the old primary is killed
@@ -127,7 +167,7 @@ When the node of the primary dies
 """
 
 FIRST_SUGGESTIONS = """
-Given the website is up => customers are using the website
+Given 50 people are using the site => customers are using the website
 When the primray crashs => the primary database crashes
 When the primary hangs => the primary database hangs for 30 seconds
 When two checkout pods are killed => a pod of the checkout is killed without warning
@@ -211,6 +251,27 @@ def test_neither_the_opposite_nor_a_missing_part_is_suggested(tmp_path: Path) ->
     assert similar(step("When the primary database never crashes")) == []
     assert "cache" not in str(similar(step("When the primary cache server explodes")))
     assert "shop" not in str(similar(step("Then no request ever reaches a shop")))
+
+
+@pytest.mark.parametrize(
+    ("line", "hint"),
+    [
+        ("Given users are placing orders", "`journey`"),
+        ("When a customer pays the bill", "`actions`"),
+        ("When I wait for 5 seconds", "no step to wait"),
+        ("Then pigs fly", "Common Then steps:\n    Then the website is back"),
+    ],
+)
+def test_a_step_that_holdfast_lacks_gets_a_hint(line: str, hint: str, tmp_path: Path) -> None:
+    assert hint in Suggester(registry, tmp_path).describe(step(line))
+
+
+def test_a_hosts_first_label_names_the_website_only_if_there_is_no_other() -> None:
+    web = {"www.acme.org": PROFILE["web"]["market"]}
+    with steps_for(web=web):
+        assert meanings("When an Acme pod crashes") == ["an instance of the website crashes"]
+    with steps_for(web=web | {"docs.acme.org": {"url": "https://docs.acme.org"}}):
+        assert meanings("Given users are browsing the docs") == meanings("Then the portal stays up") == []
 
 
 def test_a_step_under_the_wrong_keyword_is_pointed_out(tmp_path: Path) -> None:
@@ -313,13 +374,15 @@ def test_a_shipped_step_means_the_same_when_a_team_copies_it(monkeypatch: pytest
     with vocabulary.all_steps_loaded():
         for original in shipped:
             assert meanings(f"{original.step_type} {original.name}") == [meaning_of(original)]
+        assert meanings("Given users are looking at goods") == ["customers are looking at goods"]
 
 
 def test_the_table_has_balanced_brackets_and_only_known_phrases() -> None:
     table = read_table("synonyms")
     text = str([table[section] for section in ("phrases", "given", "when", "then")])
-    supplied = {*registry.translator.grammar.profile_phrases, "duration", "percent", "rest", "percentile", "word"}
-    assert set(PHRASE_NAME.findall(text)) == {*table["phrases"], *supplied}
+    used_by_code = ("about the website", "about the platform", "actor")
+    supplied = {*registry.translator.grammar.profile_phrases, *BUILT_IN_PHRASES}
+    assert {*PHRASE_NAME.findall(text), *used_by_code} == {*table["phrases"], *supplied}
     assert (text.count("("), text.count("[")) == (text.count(")"), text.count("]"))
 
 

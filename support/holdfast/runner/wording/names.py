@@ -2,15 +2,18 @@
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
+from itertools import chain
 
 from holdfast.profiles import Profile
-from holdfast.profiles.stores import member_of
+from holdfast.profiles.stores import CACHE, member_of
 from holdfast.runner.wording.table import read_table
 from holdfast.runner.wording.tokens import Tokens, tokenize
 
 _WEBSITE = "website"
+_PART_PHRASES = (_WEBSITE, "service", "nickname", "workload", "backend", "sentinel")
 _STORE_PHRASES = ("store", "external store", "server", "named server", "unnamed store", "store entry")
 
 
@@ -30,7 +33,7 @@ class ProfilePhrase:
 
 def profile_phrases(profiles: Sequence[Profile]) -> dict[str, ProfilePhrase]:
     """Return the phrases for the names in these profiles, by the name that the table of synonyms uses for them."""
-    phrases = {name: ProfilePhrase() for name in (_WEBSITE, "service", "workload", *_STORE_PHRASES)}
+    phrases = {name: ProfilePhrase() for name in (*_PART_PHRASES, *_STORE_PHRASES)}
     entries: set[str] = set()
     sites: set[str] = set()
     for profile in profiles:
@@ -42,13 +45,12 @@ def profile_phrases(profiles: Sequence[Profile]) -> dict[str, ProfilePhrase]:
     for profile in profiles:
         for name in profile.workloads:
             phrases["workload"].add(name, _name_wordings(name), implied=True)
+            if not any(name == key or list(site.workloads) == [name] for key, site in profile.web.items()):
+                phrases["backend"].add(name, _name_wordings(name))
+        for name in profile.section(CACHE):
+            phrases["sentinel"].add(f"{name} watcher", sorted(set(read_table("synonyms")["sentinel"]) - entries))
         if len(sites) == 1:  # otherwise "the website" might not be the site that the author names
-            for name, site in profile.web.items():
-                phrases["service"].add(_WEBSITE, _name_wordings(name, website_words))
-                if name not in entries:
-                    phrases[_WEBSITE].add(_WEBSITE, _name_wordings(name, website_words))
-                if len(site.workloads) == 1:
-                    phrases["service"].add(_WEBSITE, _name_wordings(site.workloads[0], website_words))
+            _add_only_website(phrases, profile, entries, website_words)
     for noun, name, wordings in _store_wordings(profiles, entries | sites):
         suffix = f' "{name}"' if name else ""
         with_cluster = [*wordings, *(f"{wording} cluster" for wording in wordings)]
@@ -61,7 +63,61 @@ def profile_phrases(profiles: Sequence[Profile]) -> dict[str, ProfilePhrase]:
             phrases["unnamed store"].add(noun, with_cluster)
         if any(profile.section(noun).keys() & profile.external_stores for profile in profiles):
             phrases["external store"].add(noun + suffix, wordings)
-    return phrases
+    return phrases | _counted_phrases(phrases, profiles)
+
+
+def reserved_words(profiles: Sequence[Profile]) -> frozenset[str]:
+    """Return the words that mean something, so that the grammar must not accept them as just any word."""
+    table = read_table("synonyms")
+    words = {*table["reserved"], *table["negations"], *chain.from_iterable(table["names"].values())}
+    for profile in profiles:
+        words.update(profile.entries, profile.stores, map(short_site_name, profile.web))
+    return frozenset(word.lower() for word in words)
+
+
+def short_site_name(name: str) -> str:
+    """Return "wiki" for a website that is named after its host, "wiki.example.org". Other names stay as they are."""
+    label = name.removeprefix("www.").partition(".")[0]
+    return name if label.isdigit() else label
+
+
+def _add_only_website(phrases: dict[str, ProfilePhrase], profile: Profile, entries: set[str], nouns: list[str]) -> None:
+    """Add the names of a profile's only website. The name of a workload or store keeps its meaning."""
+    table = read_table("synonyms")
+    taken = {*entries, *chain.from_iterable(table["names"].values())}
+    for name, site in profile.web.items():
+        names = [name] if short_site_name(name) in taken else [name, short_site_name(name)]
+        for known_as in names:
+            phrases["service"].add(_WEBSITE, _name_wordings(known_as, nouns))
+            if known_as not in entries:
+                phrases[_WEBSITE].add(_WEBSITE, _name_wordings(known_as, nouns))
+        if len(site.workloads) == 1:
+            phrases["service"].add(_WEBSITE, _name_wordings(site.workloads[0], nouns))
+            phrases[_WEBSITE].add(_WEBSITE, [f"{site.workloads[0]} site", f"{site.workloads[0]} website"])
+        for phrase in ("service", "nickname"):
+            phrases[phrase].add(_WEBSITE, [word for word in table["nicknames"] if word not in taken])
+
+
+def _counted_phrases(phrases: dict[str, ProfilePhrase], profiles: Sequence[Profile]) -> dict[str, ProfilePhrase]:
+    """Return the phrases that state a number of pods, as in "one of the two checkout pods", where it is right."""
+    counts: defaultdict[str, set[str]] = defaultdict(set)
+    for profile in profiles:
+        for name, workload in profile.workloads.items():
+            counts[name].add(str(workload.replicas))
+        for site in profile.web.values():
+            counts[_WEBSITE].update(counts[site.workloads[0]] if len(site.workloads) == 1 else ["unclear"])
+        for store in profile.stores.values():
+            counts[member_of(store.noun)].add(str(store.replicas))
+    in_words = {digits: word for word, digits in read_table("synonyms")["numbers"].items()}
+    parts, servers, pairs = ProfilePhrase(), ProfilePhrase(), ProfilePhrase()
+    for source, counted in ((_WEBSITE, parts), ("workload", parts), ("server", servers)):
+        for tokens, meaning in phrases[source].wordings:
+            for digits, word in in_words.items():
+                if counts[meaning] == {digits}:
+                    counted.wordings += [((digits, *tokens), meaning), ((word, *tokens), meaning)]
+            if counted is parts and counts[meaning] == {"2"}:
+                pairs.wordings.append((tokens, meaning))
+    return {"counted part": parts, "counted server": servers, "pair": pairs}
 
 
 def find_missing_store(tokens: Tokens, profiles: Sequence[Profile]) -> str:

@@ -37,7 +37,7 @@ def most_similar(tokens: Tokens, texts: Collection[str]) -> list[str]:
 
 def correct_typos(tokens: Tokens, texts: Collection[str]) -> Tokens:
     """Replace each word that is neither in these texts nor in the table by a very similar one that is."""
-    known = set(re.findall(r"[a-z]+", f"{' '.join(texts).lower()} {read_table('synonyms')}"))
+    known = set(re.findall(r"[a-z]+", f"{' '.join(texts).lower()} {DURATION} {read_table('synonyms')}"))
     stems = set(map(stem, known))
     corrected: list[str] = []
     for token in tokens:

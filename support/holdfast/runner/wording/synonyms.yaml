@@ -67,19 +67,44 @@ words:
 #   <target>         any wording of the phrase "target"; in the key, what that wording means
 #
 # A step that fits two keys is ambiguous, and is rejected. A key that ends in ? is only suggested, and never run.
-# <duration>, <percent>, <rest> (100 % minus a percentage), <percentile> (p95) and <word> are built in.
+#
+# Built in: <duration>, <percent>, <rest> (100 % minus a percentage), <percentile> (p95), <count>, <status> (200),
+# <quote>, <path> (in quotes), <word> (any word; only for suggestions) and <plain word> (see `reserved`).
 
 # These are replaced first, so the lines below need only the key.
 forms:
   "": [should, must, shall, will, do, does, did, "'s", "'", ","]
   is: [are, was, were, be, is being, are being, has been, have been]
   is not: [not be, has not been, have not been]
+  is still: [still be]
   is never: [never be]
   has: [have, had]
   a: [an]
   "1 second": [a second]
   "1 minute": [a minute]
   "30 seconds": [half a minute]
+  nobody: [no one, no-one]
+  cannot: [can not]
+  can: [is able to, are able to, be able to]
+
+# A step that fits no line is tried again without these. "still" is not one: "is healthy" waits for a recovery.
+fillers:
+  given: [already, currently, actively, busy, happily, normally, as usual, in the background, right now]
+  when: [then, accidentally, by accident, by mistake, for maintenance, manually]
+  then: [
+    afterwards, eventually, ever, also, successfully, automatically, all by itself, by itself, by themselves,
+    on its own, on their own, without help, without intervention, without manual intervention, as usual,
+    without human intervention, verify that, check that, i verify that, i check that,
+  ]
+
+# A <plain word> is any word but these, a number, a negation, an adverb in -ly, or a name from below or the profile.
+reserved: [
+  a, the, is, has, can, keep, keeps, and, or, but, while, when, until, unless, if, without, with, as, for, from, in, on,
+  at, to, of, over, via, after, before, during, per, only, all, every, each, few, half, once, twice, fast, hard,
+  neither, stop, stopped, finished, done, dozens, hundreds, thousands, millions, data, records, rows, keys, messages,
+  replica, replicas, primary, error, errors, offline, many, cached, uncached, stale,
+  i, we, he, she, it, they, somebody, someone,
+]
 
 numbers: {
   one: 1, two: 2, three: 3, four: 4, five: 5, six: 6, seven: 7, eight: 8, nine: 9, ten: 10, fifteen: 15, twenty: 20,
@@ -89,9 +114,11 @@ numbers: {
 # The profile adds its own names to these, and they take precedence. Together they make the phrases <website>,
 # <workload>, <service> (a website or its only workload), <store>, <external store> (one that a provider runs), and
 # <server> (a store, as in "one cache server"). <named server> is one of several stores of a kind, <unnamed store> is
-# any other, and <store entry> is either, for the steps that take a name without quotes.
+# any other, and <store entry> is either, for the steps that take a name without quotes. A <backend> is a workload
+# that is not a whole website. <counted part> ("two checkout"), <counted server> and <pair> (a part with two pods) match
+# only if the profile has that number of replicas. <sentinel> is the Sentinel of a Redis store.
 names:
-  website: [website, site, web site, app, web app, application, web application, service, shop]
+  website: [website, site, web site, app, web app, application, web application, web, service, shop]
   database: [database, db]
   cache: [cache]
   queue: [queue, message queue, broker, message broker]
@@ -102,56 +129,155 @@ names:
   kafka: [kafka]
   rabbitmq: [rabbitmq, rabbit]
 
+sentinel: [sentinel, sentinels, redis sentinel, redis sentinels]
+
+# A <nickname> means the profile's only website. It is a <service>, but is too vague to name the pods for a fault.
+nicknames: [
+  blog, forum, issue tracker, marketplace, online shop, online store, portal, store, storefront, tracker, webapp,
+  webshop, web shop, web ui, wiki,
+]
+
 phrases:
   the: "[the | our | my]"
   a: a/one/1 [single | random]
   one of: (one | any) of <the>
   all: every/each | all [of] <the>
   is: is | get~ | got | has got
-  we: we/I/somebody/someone/kubernetes [has] | a/the operator/admin/engineer/developer/team [has]
-  customers: customer~/user~/visitor~/shopper~/people
-  users: <customers> | client~
+
+  # People, and what they do
+  we: we/I/somebody/someone/kubernetes/ops [has] | a/the/our operator/admin/engineer/developer/team [has]
+  customers: |
+    [end] user~ | customer~/visitor~/shopper~/buyer~/guest~/subscriber~/reader~/viewer~/player~/people
+    colleague~/coworker~/employee~/staff/developer~/devs/engineer~/editor~/author~/contributor~/analyst~/manager~
+    student~/teacher~/patient~/tester~/everyone/everybody | team~ [member~]
+  users: <the> (<customers> | client~)
+  anybody: "[some | several | a] <users> | we/I/he/she/they/somebody/someone"
+  any group: <anybody> | [the | our | some] <plain word>
+  nobody: nobody | (no | none of | not a single) <users>
+  person:
+    # Each has a session: "the alice" is the Alice of a journey's step.
+    the <plain word>: "[a | the] <plain word>"
+    a customer: I/we/somebody/someone
+  keep: "[<is busy> | <always>]"
+  is busy: (is | keep~ [on] | continue~ [to]) [<always>]
+  go on: keep~ [on] | continue~ [to] | carry/carries on | go/goes on
+  browse: browse~/visit~/view~/read~/surf~/explore~/navigate~ | look~ at/through | click~ around/through
+  open: open~/visit~/load~/request~/view~/fetch~/access~/get~ | go/goes/navigate~/browse~ to
+  things: "[the | their | our | some | a] [<service>] <plain word> [<plain word>]"
+  on the website: on/in/to/of/against/at <the> <service>
+  home page: <the> [<service>] (homepage | home/front/start/landing/main page) [of <the> <service>]
+  the site: <the> <service> | <home page>
+  the page: (it | [the] (page | response [body] | body)) [still]
+  contain: contain~/mention~/show~/say~/include~/display~/has
+  the text: "[the text/word/words]"
+  traffic: "[a | some] [steady | constant | continuous | normal | regular | ongoing | live | background] <load>"
+  load: "[<customers> | web | http] traffic/load | [stream/flow of] requests/visitors"
+
+  # Servers
   primary: "[current] primary/master/leader/leading"
   pod: pod/instance
   pods: pods/instances
   node: "[kubernetes | worker] node/machine/host"
-  replica: "[read] replica/standby/secondary/follower"
-  replicas: "[read] replicas/standbys/secondaries/followers"
+  replica: "[read] replica/standby/secondary/follower/slave"
+  replicas: "[read] replicas/standbys/secondaries/followers/slaves"
   hosting: of | with | [that | which] [is] run~/host~/hold~/carrying/carries
-  requests: "[the] [<users> | http] request~"
-  fail: "[has] fail~ | <is> dropped/lost/rejected | return~/get~ [a] error~"
-  succeed: "[has | still] succeed~ | is successful/served"
-  stays: is | stay~ | remain~
+
+  # Requests and limits
+  requests: "[the] ([<users> | http | web | page] request~ | visit~ | page load~/view~ | page~) [<on the website>]"
+  errors: "[a | any] (error~ [page~] | failure~ | failed request~ | downtime | outage | interruption~)"
+  see: see~/saw/get~/got/notice~/receive~/experience~/hit~/encounter~ | is shown
+  fail: "[has] fail~ | <is> dropped/lost/rejected | (return~/get~ | end~/result~ in) [a] error~"
+  succeed: "[has | still] (succeed~ | work~/load~ | go/goes through) | is [still] successful/served/ok"
+  stays: is [still] | stay~ | remain~
   below: below | under | less/lower/fewer/shorter/faster than | <
-  at most: at most | up to | no/not more/longer/higher than | <=
+  at most: at most | up to | no/not more/longer/higher than | <= | max/maximum | a maximum of
+  at least: at least | no/not less/fewer than | >= | minimum | a minimum of
   above: above | over | more/longer/higher/greater than | >
   stays at most: <stays> <at most> | not/never (exceed~ | go~/rise~ <above>) | is never/not <above>
-  always: always | continuously | constantly | steadily | all the time
+  always: always | continuously | continually | constantly | steadily | nonstop | non-stop | all the time | in a loop
+  event: |
+    [the] failure/fault/outage/failover/switchover/crash/restart/drain
+    [the] deploy/deployment/rollout/release/update/upgrade/test
   meanwhile: |
-    [meanwhile | at all | throughout]
-    during the failure/fault/outage/failover/crash/restart/drain/deploy/deployment/rollout/release/update
+    [meanwhile | in the meantime | at all | overall | throughout | the whole/entire time | all the time | at all times]
+    during/throughout <event>
   within:
-    within <duration>: (within | in) [<below> | <at most>] <duration> [or less] | after (<below> | <at most>) <duration>
+    within <duration>: |
+      (within | in) [<below> | <at most>] <duration> [or less | at most | of/after the crash/kill]
+      after (<below> | <at most>) <duration> | after <duration> at (most | the latest)
   for:
-    for <duration>: for <duration>
+    for <duration>: for/during <duration>
     for up to <duration>: for <at most> <duration>
+
+  # Recovery
+  recovers: |
+    (is | come~ | came) back [up [and running] | online] [again] | [has | is] recover~ | heal~ [itself] | self-heal~
+    (is | become~ | come~) (up [and running] | available | online) [again]
   is back: |
-    (is | come~ | came) back [up | online] [again]
-    [has] recover~ [automatically | by itself]
-    (is | become~) (up [and running] | available | reachable | online) [again]
-    [is] work~/respond~/answer~ again
-    [is] serve~ [<users> | requests | traffic | pages] again
-  is healthy: (is | become~) [fully] healthy/ready [again] | [has | is] fully recover~
-  data: "[the] [confirmed | committed | acknowledged | saved] data/write~/record~/transaction~"
-  version: a/the new version/release | a release/update
-  latency: "[request] latency | response time~"
-  error rate: "[the] [request | http] error/failure rate"
+    <recovers> | (is | become~) reachable/accessible/usable/operational [again]
+    [is] work~/respond~/answer~/load~ again
+    [is] serve~/answer~ [<users> | requests | traffic | pages] again
+  is healthy: |
+    (is | become~) [fully | all] healthy/ready [again] | [has | is] fully recover~ | recover~ fully/completely
+    (is back | return~) to/at full strength/health/capacity
+  is running: is (up | running | up and running | up and healthy | deployed and running)
+  is down: is down/unavailable/offline/unreachable
+  ready pods: "[ready | healthy | running] (<pod> | <pods>) [ready | running | up]"
+  ready replicas: <ready pods> | [ready | healthy | running] replica~ [ready | running | up]
+  has again: has | [is] run~ [with] | (is back | come~ back | return~ | recover~) to/at/with
+
+  # Data
+  confirmed: confirmed | committed | acknowledged | saved | written | stored | accepted | inserted
+  write: write~/save~/insert~/store~
+  written: written/saved/stored/inserted/added
+  records: data/write~/record~/row~/transaction~/key~/entries
+  data: "[the | our] [<confirmed>] <records> [<that was saved>]"
+  that was saved: "[that] [is | we [has] | it [has]] (<confirmed> | wrote)"
+  is kept: |
+    [still] (is [still] there/present/kept/preserved/intact/readable/retained | exist~)
+    survive~ [<event>] | can is [still] read back
+
+  version: "[a | the] new version/release/build | a release/update"
+  latency: "[request] latency | response time~ | page load time~"
+  error rate: "[the] ([request | http] error/failure rate/ratio | percentage/share/rate of (errors | failed requests))"
   success rate: "[the] (success rate | availability)"
-  downtime: "[the] downtime/outage"
+  downtime: "[the | any] downtime/outage/interruption"
+  abruptly: suddenly | unexpectedly | abruptly | forcibly | forcefully | force | hard | without warning | with sigkill
 
   part:
     <website>: <website>
     <workload>: <workload> [service | deployment | workload | app]
+
+  checked part:
+    <part>: <part>
+    <nickname>: <nickname>
+    <store entry>: <store entry>
+
+  its pods:
+    <checked part>: |
+      [<all> | the] <checked part> <pods> | <all> <checked part> <pod>
+      (<all> | the) (<pod> | <pods>) of <the> <checked part>
+    <pair>: both <pair> (<pods> | replicas) | both (<pods> | replicas) of <the> <pair>
+    <part>: <all> (<part> replica~ | replica~ of <the> <part>)
+
+  state:
+    the <checked part> is healthy: <the> <checked part> (is [fully] healthy/ready | is running) [again]
+    the <its pods> is healthy: <its pods> (is [all] healthy/ready | <is running>)
+    the <part> is healthy?: (everything | <all> (<pod> | <pods>) | the system/cluster) (<is healthy> | <is running>)
+    <pod count>: <pod count>
+
+  pod count:
+    the <checked part> has at least <count> ready pods: |
+      <the> <checked part> <has again> <at least> <count> <ready pods>
+      <at least> <count> <checked part> (<pod> | <pods>) is ready/running/up/healthy
+    the <part> has at least <count> ready pods: <the> <part> <has again> <at least> <count> <ready replicas>
+    the <checked part> has <count> ready pods: |
+      <the> <checked part> <has again> [exactly | all | its] <count> <ready pods> [again]
+      [all] <count> (<checked part> <pods> | <pods> of <the> <checked part>) is ready/running/up/healthy [again]
+      there is <count> [ready | running | healthy] <checked part> (<pod> | <pods>) [ready | running] [again]
+    # A store's "2 replicas" may or may not include its primary.
+    the <part> has <count> ready pods: <the> <part> <has again> [exactly | all | its] <count> <ready replicas> [again]
+    the <store entry> has <count> ready pods?: <the> <store entry> <has again> <count> [<word>] replicas/nodes/members
 
   # Where the store is left out, the step has one reading for each kind of store in the profile.
   the primary:
@@ -165,14 +291,20 @@ phrases:
     a pod of the <part>: |
       (<a> | the) (<pod> | replica) of <the> <part>
       (<a> | the) <part> (<pod> | replica)
-      <one of> <part> (<pods> | replicas)
+      <one of> <part> (<pods> | replicas | servers)
       <one of> (<pods> | replicas) of <the> <part>
-    a pod of the <part>?: <a> [<word>] <pod> | <word> <part> <pods> | <word> <pods> of <the> <part>
+    a pod of the <website>: <a> <website> server
+    a pod of the <counted part>: <one of> <counted part> (<pods> | replicas | servers)
+    a pod of the <part>?: |
+      <a> [<word>] <pod> | <a> <part> server | <one of> [<word>] [<word>] <pods>
+      <word> <part> <pods> | <word> <pods> of <the> <part>
 
   all pods:
     every pod of the <part>: |
       <all> (<pod> | <pods> | replica~) of <the> <part>
-      <all> <part> (<pod> | <pods> | replica~)
+      <all> <part> (<pod> | <pods> | replica~ | servers)
+    every pod of the <counted part>: all <counted part> (<pods> | replicas | servers)
+    every pod of the <pair>: both (<pair> (<pods> | replicas | servers) | (<pods> | replicas) of <the> <pair>)
     every pod of the <part>?: <all> (<pod> | <pods>) | <the> <part> <pods> | <the> <pods> of <the> <part>
 
   target:
@@ -207,7 +339,12 @@ phrases:
       <a> <server> [<pod> | server | member]
       <a> server/member of <the> <server>
       <one of> <server> (<pods> | servers | members)
-    one <server>?: <a> <server> node | two/2/three/3/some <server> (<pods> | servers | members | nodes)
+    one <counted server>: <one of> <counted server> (<pods> | servers | members)
+    one <server>?: |
+      <a> <server> node | <a> node of <the> <server> | <one of> <server> nodes
+      two/2/three/3/some <server> (<pods> | servers | members | nodes)
+    a pod of the <sentinel>: <a> <sentinel> [<pod>] | <one of> <sentinel> [<pods>]
+    every pod of the <sentinel>: <all> <sentinel> [<pod> | <pods>]
     one queue server: <one of> brokers
     every queue server: <all> brokers
     every <server>: |
@@ -227,9 +364,9 @@ phrases:
 
   goes down: "[has] (fail~ | die~ | go~/went/gone down/offline/away) | (is | become~) down/lost/unavailable"
   fault:
-    crashes: "[has | suddenly] crash~ [suddenly | unexpectedly] | <goes down>"
+    crashes: "[has | is | suddenly | unexpectedly] crash~ [suddenly | unexpectedly] | <goes down>"
     is killed without warning: |
-      <is> [suddenly | forcibly | forcefully] killed/force-killed [without warning | abruptly | with sigkill]
+      <is> [<abruptly>] killed/force-killed/hard-killed/sigkilled [<abruptly>]
       <goes down> | <is> terminated
     is shut down: |
       <is> [gracefully] shut down [gracefully] | shuts down [gracefully]
@@ -237,6 +374,7 @@ phrases:
       <goes down> | <is> terminated
     crashes?: run~ out of memory | <is> (oom-killed/oomkilled | oom killed)
     is shut down?: <is> stopped/evicted/removed/replaced | stops
+    is restarted?: "[<is>] reboot~/bounce~"
     is restarted: "[<is> | has] [gracefully] restart~ [gracefully]"
     hangs: <hangs>
     hangs <for>: (<hangs> | <goes down>) <for>
@@ -253,7 +391,7 @@ phrases:
     lose~/lost [its | the] network [connection | connectivity]
   causes fault:
     crashes: crash~ | take~ down
-    is killed without warning: kill~ | force-kill~ | terminate~ | take~ down
+    is killed without warning: kill~ | <abruptly> kill~ | force-kill~ | terminate~ | take~ down
     is shut down: "[gracefully] shut~ down | terminate~ | take~ down"
     is restarted: "[gracefully] restart~"
   causes lasting fault:
@@ -261,7 +399,7 @@ phrases:
     is stopped: stop~
     is cut off from the network: isolate~ | partition~ | disconnect~ | cut~ off
   deploy: deploy~ | release~ | ship~ | roll~ out
-  rolling update: a (rolling update/deployment/restart | deploy/deployment/rollout)
+  rolling update: a (rolling update/upgrade/deploy/deployment/restart | rollout restart | deploy/deployment/rollout)
   happens: happen~ | run~ | occur~ | is performed/started/triggered/done
   failover:
     <server>: <the> [<primary>] <server> [<primary>] [<is> | has] fail~ over | <the> <primary> fail~ over
@@ -271,48 +409,74 @@ phrases:
       (<a> | the | another) [<server>] <replica> (<is> promoted [to <primary>] | take~/took over [as <primary>])
       (<a> | the | another) [<server>] <replica> become~ [the] [new] <primary>
       <the> <server> ([has] fail~ over [to a <replica>] | has/elect~ a new <primary>)
+      <the> <server> promote~ <a> <replica>
       [the | a] [<server>] failover ([is] complete~ | finish~ | happen~)
+
+  # These tell what a step is about. An actor who does nothing to the platform performs a business action.
+  about the website: <service> | <customers> | nobody | page~ | visit~
+  about the platform: |
+    <pod> | <pods> | <node> | <primary> | <replica> | <replicas> | <errors> | <causes fault> | <deploy> | <status>
+    database | cache | backup | row~ | wait~ | notice~ | scale~ | (use~ | browse~) <the> <service>
+  actor: "[a | the] [<word>] <customers> | I/they/he/she/somebody/someone"
 
 given:
   customers are looking at pages: |
-    [the | some] <users> [is | keep~] [<always>] browse~/visit~/view~/read~ [<the> <service> | pages] [<always>]
+    [some] <users> <keep> <browse> [<the site> | pages] [<always>]
+    <users> browse/read/view <things> [<on the website>] [<always>]
+    <anybody> <is busy> <browse> [<things>] [<always>]
+    <any group> <is busy> (browse~ [<things>] | <browse> ([<things>] <on the website> | <the site>)) [<always>]
+    <any group> <is busy> open~/load~/refresh~/reload~/request~ (<the site> | pages [<on the website>]) [<always>]
+    there is <users> <browse> [<the site>]
   customers are using the website: |
-    [the | some] <users> [is | keep~] [<always>] (use~ | access~ | [active] on) <the> <service> [<always>]
-    <the> <service> [is] (receive~/get~/serve~/handle~/has | under) [steady | constant | normal] traffic/requests/load
-    <the> <service> is (in use | used | serving <users>)
-    [there is] [steady | constant | continuous | normal] [<users>] traffic [is flowing/running] [on/to <the> <service>]
-    (<users> | <we>) [is | keep~] send~/make~ requests/traffic [to <the> <service>] [<always>]
-    requests/traffic is [<always>] sent to <the> <service> [<always>]
+    <any group> <keep> (use~ | access~ | hit~ | [active] on | work~ in/on/with) <the> <service> [<always>]
+    <the> <service> [is] (receive~/get~/serve~/handle~/take~/has | under) <traffic>
+    <the> <service> is (in use | used [by <users>] | serving <users>)
+    [there is] <traffic> [[is] flowing/running/going] [<on the website> | [is] hit~ <the> <service>]
+    <anybody> <keep> send~/make~/generate~/run~ <traffic> [<on the website>] [<always>]
+    <traffic> is [<always>] [being] sent <on the website> [<always>]
+  <state>: <state>
+  the <checked part> is healthy: |
+    <the> <checked part> (<is running> | is available/online) | a healthy/running <checked part>
+  customers are looking at pages?: |
+    (<count> | many | lots/hundreds/thousands of) [<word>] <users> <keep> <browse> [<the site> | <things>]
   several customers have signed in: "[some | several] <users> is/has signed/logged in"
-  customers are saving data?: <users> [is | keep~] (read~ and write~ [data] | place~/create~/submit~/post~ <word>)
+  customers are saving data?: <users> <keep> read~ and write~ [data]
   customers are using the website?: |
-    <the> <service> is (up | running | up and running | healthy | available)
-    [<word>] <users> is <word> [<word>] [<word>]
+    (<count> | many | lots/hundreds/thousands of) [<word>] <users> <keep> use~/on <the> <service>
     <word> requests per second [is sent] [to <the> <service>]
+    <users> is/keep~ <plain word> [<word>] [<word>] [<on the website>]
   customers are saving data: <users> [is | keep~] [<always>] write~/save~ data [<always>]
   data is being saved in the <store> all the time: |
-    data/records is [<always>] [being] written/saved/stored [<always>] [to/in/into <the> <store>] [<always>]
-    <the> <store> [is] [<always>] (receive~/get~/take~/handle~ writes | written to | under write load) [<always>]
-    (<we> | [a] client~) [is | keep~] [<always>] write~/save~ [data] to/in/into <the> <store> [<always>]
+    [new] <records> is/keep~ [<always>] [being] <written> [<always>] [to/in/into <the> <store>] [<always>]
+    <the> <store> <keep> (receive~/get~/take~/handle~ [steady | constant] writes | written to) [<always>]
+    <the> <store> is under [steady | constant] write load
+    (<we> | something | [a] client~/writer~) <keep> <write> [[new] <records>] to/in/into <the> <store> [<always>]
+    we/I <keep> <write> [[new] <records>] [<always>]
     writes is [<always>] going/sent/flowing to <the> <store>
+    [there is] [a] [steady | constant | continuous] ([stream of] writes | write load/traffic) to/on <the> <store>
   data is being saved in the <store> all the time?: |
-    <the> <service> [is] write~ [data] to <the> <store>
-    <the> <store> is (up | running | up and running | healthy | available)
+    (<the> <service> | <anybody>) <keep> write~/save~/store~ [<word>] to/in/into <the> <store>
+    <word> is [<always>] written/saved/stored/inserted to/in/into <the> <store> [<always>]
   messages are being sent to the <store> all the time: |
-    messages is [<always>] sent/published to <the> <store> [<always>]
-    (<we> | [a] producer~) [is | keep~] send~/publish~ messages to <the> <store> [<always>]
+    messages is [<always>] [being] sent/published to/on <the> <store> [<always>]
+    (<we> | [a] producer~/publisher~) <keep> (send~ messages | publish~ [messages]) to/on <the> <store> [<always>]
   messages are being sent to the queue all the time: |
     messages is [<always>] published/produced [<always>]
     [a] producer~/publisher~ [is | keep~] send~/publish~/produce~ [messages] [<always>]
+  messages are being sent to the queue all the time?: (<word> is | <we> <is busy>) queue~/enqueue~/publish~ [<word>]
 
 when:
   <target> <fault>: <target> <fault>
+  every pod of the <part> <fault>?: <the> <part> <fault> completely/entirely
   <all pods> <fault>: <all pods> <fault> (at once | at the same time)
   <target> <causes fault>: <we> <causes fault> <target>
   <pod target> is shut down: |
     <pod target> <is> [gracefully] deleted [gracefully] | <we> [gracefully] delete~ <pod target>
   <all pods> is shut down: <all pods> <is> deleted (at once | at the same time)
   <whole target> is shut down?: <whole target> <is> deleted | <we> delete~ <whole target>
+  <target> is shut down?: <target> receive~/get~ [a] sigterm
+  <target> crashes?: <target> receive~/get~ [a] sigkill
+  <target> crashes: <target> container/process crash~
   <target> <causes lasting fault> <for>: <we> <causes lasting fault> <target> <for>
   <target> loses <percent> of its packets <for>: |
     <target> (lose~/drop~ <percent> of [its | the] packets | has/suffer~ <percent> packet loss) <for>
@@ -328,14 +492,20 @@ when:
   <a node> is cut off from the network <for>: <a node> <is cut off> <for>
   a new version is deployed: |
     <we> <deploy> [<version>] | <version> <is> <deploy>
-    <we> [start~ | perform~ | run~] <rolling update> | <rolling update> <happens>
+    <we> [start~ | perform~ | run~ | trigger~] <rolling update> | <rolling update> <happens>
   a new version of the <part> is deployed: |
     <we> <deploy> [<version> of] <the> <part> | <we> redeploy~ <the> <part>
     [<version> of] <the> <part> <is> (<deploy> | redeployed)
     a new <part> version/release <is> <deploy>
-    <we> [start~ | perform~ | run~] <rolling update> of <the> <part>
+    <we> [start~ | perform~ | run~ | trigger~] <rolling update> of <the> <part>
     <rolling update> of <the> <part> <happens>
     <the> <part> [<is>] restart~ | <we> restart~ <the> <part>
+    <we> <deploy> a new <part> version/release | <we> <deploy> <version> to <the> <part>
+    <we> upgrade~/update~ <the> <part> to <version> | <the> <part> <is> upgraded/updated to <version>
+  a new version of the <nickname> is deployed?: <we> <deploy> [<version> of] <the> <nickname>
+  a new version of the <part> is deployed?: |
+    <we> upgrade~/update~ <the> <part> | <the> <part> <is> upgraded/updated
+    (<the> <part> [<pods>] <is> restarted | <we> restart~ <the> <part> [<pods>]) (<word> by <word> | one at a time)
   a version with a program that cannot be downloaded is deployed?: |
     <we> <deploy> a broken/bad/faulty version/release | a broken/bad/faulty version/release <is> <deploy>
   every pod of the <part> is stopped <for>?: (<we> scale~ <the> <part> | <the> <part> is scaled) [down] to 0/zero <for>
@@ -348,6 +518,7 @@ when:
     <the> (<server> [<primary>] | <primary> [<server>]) [<is>] switch~/hand~ over [to a <replica>]
     <we> switch~ over <the> <server>
     <we> [trigger~ | perform~] a [<server>] switchover | a [<server>] switchover <happens>
+    <we> [trigger~ | perform~] a [planned] switchover of/on <the> <server>
   the primary <failover> is killed without warning: <failover>
   the primary <failover> hands over to a replica: <failover>
   the primary <failover> crashes: <failover>
@@ -355,60 +526,95 @@ when:
   DNS does not respond <for>: "[the] dns (<hangs> | <goes down> | [is] not respond~/answer~) <for>"
   a rush of customers comes for <duration>: (there is a load/traffic spike | [the] load/traffic spike~) for <duration>
   a rush of customers comes for <duration>?: "[the] load/traffic double~/triple~/increase~/grow~ for <duration>"
+  <person> opens the website: <person> <open> <the> <service>
+  <person> opens the page "/": <person> <open> <home page>
+  <person> opens the page <path>: |
+    <person> <open> ([the] [page | path | url] <path> | the <path> page/endpoint) [<on the website>]
+    <person> send~/make~ a [get] request to/for <path>
+  a customer opens the page <path>: "[the page] <path> is opened/requested"
+  a customer opens the page <path>?: he/she/they <open> [the page] <path>
+  a customer opens the page "/path"?: <anybody> <open> [a | the] <word> [<word>] page
 
 then:
   customers are served again <within>: |
     <the> <service> <is back> <within>
-    [the] <users> (is served | can use/reach/access/browse <the> <service>) [again] <within>
+    (<users> is served | <any group> can (use/reach/access/open | <browse>) <the> <service>) [again] <within>
+    <anybody> can <browse> [<things>] again <within>
     <requests> <succeed> again <within>
+  customers are served again <within>?: |
+    (it | everything | the system/platform | <the> <service>) (<is back> | is back to normal) <within>
+    <the> <part> (reconnect~ [to <the> <store>] | return~ 200 [again]) <within>
+  customers are served again <within> after the failure has ended: |
+    <the> <service> <is back> <within> after/of the fault/failure/partition/hang/freeze ([has] end~/heal~ | is over)
   the <part> is healthy again <within>: |
-    <the> <part> <is healthy> <within>
-    <all> (<part> <pods> | (<pod> | <pods>) of <the> <part>) (<is healthy> | is back | is running again) <within>
+    <the> <part> (<is healthy> | is running again | has all [of] its <ready replicas> [back | again]) <within>
+  the <nickname> is healthy again <within>: <the> <nickname> <is healthy> <within>
+  the <backend> is healthy again <within>: <the> <backend> (<recovers> | start~ again) <within>
+  the <its pods> is healthy again <within>: <its pods> (<is healthy> | <recovers> | is running [again]) <within>
+  <state>: <state>
+  the website is healthy: <the> <service> (is up/available/reachable/online | is up and running | work~/respond~)
+  <pod count> <within>: <pod count> <within>
   the <part> is healthy again <within>?: |
     <the> <part> <is back> <within>
-    (<all> | the | a) [new] [<part>] (<pod> | <pods>) (<is healthy> | <is back> | is replaced/running) <within>
+    (<all> | both | the | a) [new] [<part>] (<pod> | <pods>) (<is healthy> | <is back> | is running) <within>
+    (<all> | the) [<word>] (<pod> | <pods>) is replaced/recreated/rescheduled/restarted <within>
   the <store entry> is healthy again <within>: <the> <store entry> <is healthy> <within>
   the queue accepts messages again <within>: |
     (publishing (resume~ | work~/succeed~ again) | producer~/publisher~ can publish/send [messages] again) <within>
+  the <store> accepts messages again <within>: <the> <store> [is] accept~/take~ [new] messages again <within>
   the <store> accepts writes again within <duration>?: |
     <the> <store> (downtime/outage <stays> | is down/unavailable [for]) (<below> | <at most>) <duration>
+    ([the] write downtime <stays> | writes is blocked/unavailable/interrupted for) (<below> | <at most>) <duration>
   the <store> accepts writes again <within>: |
     <the> <store> (<is back> | [is | can] accept~/take~ [new] writes/data [again] | is writable [again]) <within>
-    [<store>] writes (resume~ | succeed~/work~ again | is accepted/possible again) <within>
-    <we> can write to <the> <store> again <within>
+    [<store>] writes [to <the> <store>] (resume~/recover~ | succeed~/work~ again | is accepted/possible again) <within>
+    <we> can write/save [data] [to/in <the> <store>] again <within>
   a new primary <election> is elected: <election>
   a new primary <election> is elected <within>: <election> <within>
+  a new primary cache server is elected <within>: |
+    [the] sentinel~ elect~/promote~ (a new <primary> | a <replica>) <within>
+  a new primary database is elected <within>: patroni elect~/promote~ (a new <primary> | a <replica>) <within>
   a new primary <server> is elected within <duration>: |
     [the] [<server>] failover take~/took (<below> | <at most>) <duration>
   the <store> has exactly one primary: (there is | <the> <store> has) only/exactly one <primary>
   the <store> is healthy again <within>?: |
-    (the old/former <primary> | the <replica>) (rejoin~ | <is back>) [the cluster | as a <replica>] <within>
+    (it | the old/former <primary> | the <replica>) (rejoin~ | <is back>) [the cluster | as a <replica>] <within>
     (the | <all>) [<store>] (<replica> | <replicas>) catch~/caught up <within>
   there was never more than one primary <server>: |
     there is (no (split brain | split-brain) | never (more than one <primary> [<server>] | two primaries))
   no data is lost: |
-    (no <data> | nothing) <is> lost/missing <meanwhile> | <data> is not/never lost <meanwhile>
-    (there is no/zero data loss | no data loss [occur~]) <meanwhile>
-    (<we> | <users>) [has] (lose~/lost no | not lose [any]) <data>
-    [<all>] <data> (is still there | is kept/preserved/intact | survive~)
+    ((no | none of) <data> | nothing [<that was saved>]) (<is> | go/goes/went) lost/missing <meanwhile>
+    (there is no/zero data loss | no/zero data loss [occur~] | <data> is not/never lost) <meanwhile>
+    (<we> | <users>) [has] (lose~/lost (no <data> | nothing) | not lose ([any] <data> | anything))
+    ([<all>] <data> | everything <that was saved>) <is kept>
   no customer was signed out?: no session~ <is> lost
-  no data is lost?: no [<word>] <word> <is> lost/missing | <all> [<word>] <word> is still there
+  no data is lost?: |
+    no [<word>] <word> <is> lost/missing | <all> [<word>] <word> is still there
+    [the] rpo is zero/0
   the data that the <store> has confirmed is still there: |
     <the> <store> [has] (lose~/lost no | not lose/lost [any]) <data>
     no <data> <is> lost in/from <the> <store>
+    ([<all>] <data> | everything <that was saved>) (is [still] | <is kept>) in <the> <store>
+    <the> <store> [still] has/keep~/kept/contain~ <all> <data>
   no requests fail: |
-    (no | zero | 0 | none of | not a single) <requests> [to <the> <service>] <fail> <meanwhile>
-    (<requests> not/never fail | <all> <requests> <succeed>) <meanwhile>
-    (there is no/zero (errors | failed requests | downtime) | no error~ occur~) <meanwhile>
-    [the] <users> (see~/saw/get~/notice~ no | not/never see/get/notice [any | a]) error~/downtime <meanwhile>
-    no <users> see~/saw/get~/notice~ [a | any] error~ <meanwhile>
-    <the> <service> (stay~/remain~ up/available/online | has no downtime | is never down) <meanwhile>
-    <the> <service> keep~ (working | serving [requests | traffic | <users>]) <meanwhile>
+    (no | zero | 0 | none of | not a single) <requests> <fail> <meanwhile>
+    (<requests> (not/never fail | <go on> <succeed>) | <all> <requests> <succeed>) <meanwhile>
+    [there is] no/zero <errors> [occur~ | is returned/seen/shown] <meanwhile>
+    <anybody> (<see> no | not/never <see>) <errors> <meanwhile> | <nobody> <see> <errors> <meanwhile>
+    <users> (can still | [can] <go on>) (browse~ | (use~ | <browse>) <the> <service>) [without <errors>] <meanwhile>
+    <the> <service> (stay~/remain~ | is always) up/available/online/reachable/accessible <meanwhile>
+    <the> <service> (is still up/available/online/reachable | still work~/respond~) <meanwhile>
+    <the> <service> is up/available/online/reachable (throughout | the whole/entire time | during/throughout <event>)
+    <the> <service> (has/return~/show~ no <errors> | is never down/unavailable | never/not go/goes down) <meanwhile>
+    <the> <service> <go on> (work~/respond~/answer~ | serve~ [<load> | pages | <users>]) [without <errors>] <meanwhile>
     <error rate> <stays> [at] (zero | 0 [%])
   no requests fail?: |
-    <the> <service> (is still up/available | still work~) | <users> not notice [anything]
+    <the> <service> is (not affected | unaffected)
+    (<users> not | <nobody>) notice~ [anything | a thing] | <users> (notice~ nothing | is (not affected | unaffected))
     <users> can still <word> [<word>] [<word>]
-    reads/writes (keep~ working | still work~)
+    reads/writes (<go on> [work~/succeed~] | still work~) [without <errors>] | no read~/write~ <fail>
+    <the> <store> (still | <go on>) accept~/take~ writes/messages | <the> <store> stay~/remain~ up/available/writable
+    [there is | <anybody> <see>] no (5xx | <status> | server) [error~ | response~] | <all> [<word>] requests complete~
   at most 1 % of requests fail?: (<at most> | <below>) <word> <requests> <fail>
   everything that was confirmed to customers is stored exactly once?: |
     <all> [<word>] <word> is saved/stored [exactly once] | no <word> is (duplicated | saved/stored twice)
@@ -423,13 +629,16 @@ then:
   at most <percent> of requests fail: |
     (<error rate> <stays at most> <percent> | <at most> <percent> of [all] <requests> <fail>) <meanwhile>
   at most <rest> of requests fail: |
-    (<success rate> <stays> at least <rest> | [at least] <rest> of [all] <requests> <succeed>) <meanwhile>
+    (<success rate> <stays> <at least> <rest> | [<at least>] <rest> of [all] <requests> <succeed>) <meanwhile>
   the downtime is less than <duration>: |
     <downtime> (<stays> | last~) <below> <duration> | there is <below> <duration> of downtime
-    <the> <service> is down/unavailable/offline [for] <below> <duration>
+    <the> <service> <is down> [for] <below> <duration>
   the downtime is at most <duration>: |
-    <downtime> (<stays at most> | last~ <at most>) <duration> | there is <at most> <duration> of downtime
-    <the> <service> is down/unavailable/offline [for] <at most> <duration>
+    <downtime> (<stays at most> | last~ <at most> | not last <above>) <duration>
+    there is <at most> <duration> of downtime
+    <the> <service> <is down> [for] (<at most> <duration> | <duration> at most)
+  the downtime is at most <duration>?: |
+    [the] (rto | recovery [time]) (<stays> | take~) (<below> | <at most>) <duration>
   the website is never down for longer than <duration>: |
     <the> <service> is never/not down/unavailable/offline [for] <above> <duration>
   <percentile> of the served customers waited at most <duration>: |
@@ -441,7 +650,7 @@ then:
     [at least] <percent> of <requests> (<succeed> | complete~ | finish~ | is answered) within/in [<below>] <duration>
     [at least] <percent> of <requests> take~/took/is (<below> | <at most>) <duration>
   95 % of the served customers waited at most <duration>?: |
-    (<the> <service> respond~/answer~ | pages load) within/in [<below>] <duration>
+    (<the> <service> | [<all>] <requests>) respond~/answer~/load~ within/in [<below>] <duration>
     [the] [average | mean] <latency> (<stays> <below> | <stays at most>) <duration>
   100 % of the served customers waited at most <duration>?: |
     no (<requests> take~/took | <users> wait~) <above> <duration>
@@ -454,11 +663,49 @@ then:
   the node is empty <within>: the <node> is empty/drained <within> | the drain [is] complete~/finish~ <within>
   no pod of the <part> has restarted: |
     no (<part> (<pod> | <pods>) | (<pod> | <pods>) of <the> <part>) [is | has] restart~
-  no customer was signed out: |
-    no <users> <is> signed/logged out | <users> (stay~ | remain~ | is still) signed/logged in
+    <the> (<part> [<pods>] | <pods> of <the> <part>) [is | has] not/never restart~
+    none of <the> <part> <pods> [is | has] restart~
+  no customer was signed out: <nobody> <is> signed/logged out | <users> (stay~ | remain~ | is still) signed/logged in
+  the page loads: |
+    <the page> (load~/open~ | is loaded/displayed/shown/served/successful) [fine | without <errors>]
+    <anybody> <see> (the page | a successful response)
+  the page loads?: <the site> (load~ | is displayed/shown) | <anybody> <see> <the site>
+  the page loads <within>: <the page> (load~/open~/arrive~ | is loaded/displayed/shown/served) <within>
+  the page loads <within>?: (it | the page | the home/front page | the homepage) load~/respond~/answer~ <within>
+  the page loads within <duration>: <the page> take~/took (<below> | <at most>) <duration> to load
+  the response status is <status>: |
+    [the] [http] ([response] status [code] | response [code]) is <status>
+    <anybody> <see> [a] [http] [status [code]] <status> [response | status [code]]
+    <the page> (return~/has | respond~/answer~ [with]) [a] [http] [status [code]] <status>
+  the page contains <quote>: |
+    (<the page> <contain> | <anybody> [can] see/sees) <the text> <quote> [on the page]
+    <the text> <quote> (appear~ | is shown/displayed) [on the page]
+  the page does not contain <quote>: |
+    (<the page> not <contain> | <anybody> not/cannot see) <the text> <quote> [on the page]
+    <the text> <quote> (not appear | is not shown/displayed) [on the page]
 
-# ---- Words that only rank suggestions ----
+# ---- Suggestions ----
 
+# The first three that fit the profile are shown for a step that resembles no other.
+common:
+  given:
+    - users are browsing the website
+    - we keep writing to the database
+    - the website is healthy
+    - we keep writing to the cache
+    - messages are being published
+  when:
+    - a pod of the website is killed
+    - the primary database crashes
+    - a customer opens the page "/"
+    - the primary cache server crashes
+    - one queue server crashes
+  then:
+    - the website is back within 1 minute
+    - no requests fail
+    - no data is lost
+
+# These words only rank suggestions.
 related:
   fail: [error, failure, 5xx, turned]
   customer: [user, visitor, client, people]

@@ -11,11 +11,13 @@ from holdfast.runner.wording.table import read_table
 Tokens = tuple[str, ...]
 
 _TOKEN = re.compile(r""""[^"]*"|'s\b|[<>]=?|(?:[\w.-]|(?<=\d),(?=\d))+|\S""")
+_QUOTE_OR_PATH = re.compile(r'["\u201c\u201e][^"\u201d]*["\u201d]?|(?<!\S)(/[^\s"]*(?<![.,]))')
 _WORD_BEFORE_UNIT = re.compile(r"(?<!\S)[a-z]+(?= (?:(?:millisecond|second|minute|hour)s?|percent)\b)")
 
 
 def tokenize(text: str) -> Tokens:
     """Return a step's words: "Users shouldn't wait 2s" has users, not, wait, 2 and seconds. A quote is one word."""
+    text = _QUOTE_OR_PATH.sub(lambda match: f'"{match[1]}"' if match[1] else match[0], text)  # a path needs no quotes
     pieces = re.split(r'("[^"]*")', spelling_variants(text)[-1])
     pieces[::2] = map(_spell_out, pieces[::2])
     remaining = tuple(_TOKEN.findall("".join(pieces)))
@@ -29,6 +31,18 @@ def tokenize(text: str) -> Tokens:
         tokens += plain
         remaining = remaining[len(written) :]
     return tuple(tokens)
+
+
+def without_fillers(step_type: str, tokens: Tokens) -> Tokens:
+    """Return a step's words without those that add nothing to its meaning, such as "by itself"."""
+    fillers = [tuple(filler.split()) for filler in read_table("synonyms")["fillers"].get(step_type, ())]
+    kept: list[str] = []
+    while tokens:
+        filler = next((filler for filler in fillers if tokens[: len(filler)] == filler), ())
+        if not filler:
+            kept.append(tokens[0])
+        tokens = tokens[len(filler) or 1 :]
+    return tuple(kept)
 
 
 @cache

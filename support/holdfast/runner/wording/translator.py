@@ -9,7 +9,7 @@ from typing import Any
 
 from holdfast.profiles import Profile
 from holdfast.runner.reading.spelling import spelling_variants
-from holdfast.runner.wording.names import profile_phrases
+from holdfast.runner.wording.names import profile_phrases, reserved_words
 from holdfast.runner.wording.reading import Reading
 from holdfast.runner.wording.sentences import ONLY_SUGGESTED, SentenceGrammar
 from holdfast.runner.wording.tokens import tokenize
@@ -32,7 +32,7 @@ class Translator:
     @cached_property
     def grammar(self) -> SentenceGrammar:
         """The grammar of whole sentences, with the names in the profiles."""
-        return SentenceGrammar(profile_phrases(self.profiles))
+        return SentenceGrammar(profile_phrases(self.profiles), reserved_words(self.profiles))
 
     def readings(self, step_type: str, text: str, *, shipped: bool = False) -> list[Reading]:
         """Return the meanings of a step: none if it is undefined, and several if it is ambiguous.
@@ -46,10 +46,13 @@ class Translator:
 
     def mentions_website(self, text: str) -> bool:
         """Return whether a step speaks of the website or its customers."""
-        return any(self.grammar.mentions(phrase, tokenize(text)) for phrase in ("service", "customers"))
+        return self.grammar.mentions("about the website", tokenize(text))
 
     def _read(self, step_type: str, text: str) -> list[Reading]:
         """Return the meanings of a team's step, as a whole sentence or else word by word."""
+        # The grammar takes any "users are looking at ..." for page traffic, but a system may define those very words.
+        if step_type == "given" and (reworded := self._replace_words(step_type, text, self.names)):
+            return reworded
         meanings = self.grammar.meanings(step_type, tokenize(text))
         meanings = [meaning for meaning in meanings if ONLY_SUGGESTED not in meaning]
         readings: list[Reading] = []
