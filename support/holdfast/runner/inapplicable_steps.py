@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+import sys
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import cache, partial
@@ -69,7 +70,11 @@ def find_inapplicable_steps(scenarios: Sequence[Any], step_registry: StepRegistr
             scenario_errors += find_unopened_pages(scenario)
         for profile in filter(None, (target.profile for target in targets)):
             scenario_errors += find_missing_steps(scenario, profile)
-            scenario_errors += _find_unclear_members(scenario, profile, step_registry)
+            for mistake in find_unclear_members(scenario, profile, step_registry):
+                if has_no_new_wording(scenario, step_registry):  # an earlier release ran the other scenarios
+                    sys.stderr.write(f"Warning: {mistake} Until then, the scenario is inconclusive.\n")
+                else:
+                    scenario_errors.append(mistake)
     errors += dict.fromkeys(scenario_errors)
     if undefined := [(step, targets) for step, targets, _ in definitions if not readings_of(step, step_registry)]:
         with vocabulary.all_steps_loaded():  # they may belong to a system that this run has not loaded
@@ -261,12 +266,9 @@ def _why_store_is_ambiguous(reading: Reading, target: _Target) -> str:
     return f"is ambiguous. Write the one that you mean:\n{''.join(lines)}" if len(lines) > 1 else ""
 
 
-def _find_unclear_members(scenario: Any, profile: Profile, step_registry: StepRegistry) -> Iterator[str]:
-    """Yield an error for each fault in a store's member that is missing or ambiguous.
-
-    A scenario that an earlier release understood must not stop the run. It ends as inconclusive before its fault.
-    """
-    if not is_user_feature(scenario.filename) or has_no_new_wording(scenario, step_registry):
+def find_unclear_members(scenario: Any, profile: Profile, step_registry: StepRegistry) -> Iterator[str]:
+    """Yield an error for each fault in a store's member that is missing or ambiguous."""
+    if not is_user_feature(scenario.filename):
         return
     for step in scenario.all_steps:
         readings = readings_of(step, step_registry)

@@ -10,11 +10,12 @@ import behave
 import pytest
 from behave.parser import parse_feature
 
+from holdfast.base.errors import Unknown
 from holdfast.base.paths import shipped_dir
 from holdfast.commands.profile_check.fault_plan import listing
 from holdfast.profiles import Profile
 from holdfast.profiles.systems import System
-from holdfast.runner import vocabulary
+from holdfast.runner import planned_steps, vocabulary
 from holdfast.runner.inapplicable_steps import find_inapplicable_steps
 from holdfast.runner.own_steps import meaning_of, registry
 from holdfast.runner.reading import new_names
@@ -51,6 +52,18 @@ def test_an_unclear_released_fault_does_not_stop_the_other_scenarios() -> None:
         assert find_inapplicable_steps([scenario_of(BROWSING, "When the database crashes", BACK)], registry) == []
         new = scenario_of(BROWSING, "When the database crashes", "Then no requests fail")
         assert "has 3 members" in find_inapplicable_steps([new], registry)[0]
+
+
+def test_an_unclear_released_fault_gets_a_warning_and_no_step_runs(capsys: pytest.CaptureFixture[str]) -> None:
+    scenario = scenario_of(BROWSING, CRASH, "When the database crashes", BACK)
+    world, run = mock.Mock(**{"things.find.return_value": None}), mock.Mock()
+    world.installation.profile = Profile.model_validate(PROFILE)
+    with steps_for():
+        assert find_inapplicable_steps([scenario], registry) == []
+        with pytest.raises(Unknown, match="the primary database crashes"):
+            planned_steps.run_step(world, scenario, scenario.steps[0], run)
+    run.assert_not_called()
+    assert '"the primary database crashes" or' in capsys.readouterr().err
 
 
 def test_an_action_with_a_new_wording_does_not_stop_the_shipped_features() -> None:
