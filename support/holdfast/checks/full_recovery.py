@@ -115,12 +115,23 @@ def _assert_pods_recovered(world: World, name: str, limit: float) -> None:
     elif frozen_process and frozen_process.part == name:
         liveness.assert_liveness_restart(world, frozen_process, limit)
     elif deletion and deletion.part == name:
-        replacement.assert_replaced(world, name, limit)
-        replacement.assert_all_replicas(world, name)
+        _assert_deleted_pod_is_replaced(world, deletion, limit)
     elif world.things.find(PodsLostAtOnce):
         _assert_lost_pods_are_back(world, name, limit)
     else:
         replacement.await_all_replicas(world, name, limit)
+
+
+def _assert_deleted_pod_is_replaced(world: World, deletion: replacement.Deletion, limit: float) -> None:
+    """Raise Broken unless a new pod is ready within `limit` seconds of the deletion, and no replica is missing."""
+    name = deletion.part
+    limit_had_passed = SYSTEM_CLOCK.now() - deletion.at > limit
+    replacement.assert_replaced(world, name, limit)
+    replacement.assert_all_replicas(world, name)
+    if limit_had_passed:
+        new_pods = [pod for pod in world.installation.parts.ready_pods(name) if pod.uid not in deletion.uids_before]
+        first_ready = sorted(new_pods, key=lambda pod: pod.ready_since)[:1]  # an autoscaler may have added others
+        assert_were_ready_in_time(world, name, first_ready, limit, elapsed=SYSTEM_CLOCK.now() - deletion.at)
 
 
 def _assert_lost_pods_are_back(world: World, name: str, limit: float) -> None:

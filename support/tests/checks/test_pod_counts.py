@@ -12,6 +12,7 @@ import pytest
 
 from holdfast.base.errors import Broken, Unknown
 from holdfast.checks import full_recovery, lost_pods, pod_counts
+from holdfast.checks.workloads import replacement
 from holdfast.faults.crashes.sigkill import PodsCrashed, ProcessesKilled
 from holdfast.faults.nodes import NodeFault
 from holdfast.faults.processes import ContainerRef
@@ -66,3 +67,14 @@ def test_a_crashed_pod_must_be_back_in_time(checked_after: int, ready_after: int
 def test_a_pod_on_a_lost_node_does_not_count() -> None:
     world = world_after(InjectedFault(mock.Mock(NodeFault, machine=POD.node), []), POD)
     assert lost_pods.lost_pods(world, [POD, replace(POD, node="two")]) == [POD]
+
+
+def test_a_replacement_that_came_late_fails_although_it_is_ready_by_now(monkeypatch: pytest.MonkeyPatch) -> None:
+    for wait in ("assert_replaced", "assert_all_replicas"):
+        monkeypatch.setattr(replacement, wait, lambda *_: None)
+    new_pod = replace(POD, uid="new", ready_since=(CLUSTER_NOW - timedelta(seconds=15)).isoformat())
+    world = world_after(fake(), new_pod)
+    world.things.put(replacement.Deletion("web", POD, frozenset([POD.uid]), NOW - 60, ""))
+    full_recovery._assert_pods_recovered(world, "web", 50)
+    with pytest.raises(Broken, match="ready 45 s after the fault"):
+        full_recovery._assert_pods_recovered(world, "web", 30)
