@@ -18,7 +18,7 @@ from holdfast.report.page.markup import (
     small,
     status_symbol,
 )
-from holdfast.report.timeline.svg import draw_timeline
+from holdfast.report.timeline.svg import draw_timeline, endpoint_label
 from holdfast.report.verdict import RED, STATUS_LABELS, ScenarioResult
 
 _MAX_OUTAGES = 2  # the table of downtimes has all of them
@@ -55,6 +55,7 @@ def _step_list(items: list[str]) -> str:
 
 def render_downtime(check: ScenarioReport) -> str:
     """Render a scenario's first outages with their limits, or return "" if none was measured."""
+    endpoints = {fault_outage.outage.who for fault_outage in check.outages}
     paragraphs = []
     for fault_outage in check.outages[:_MAX_OUTAGES]:
         outage = fault_outage.outage
@@ -63,8 +64,8 @@ def render_downtime(check: ScenarioReport) -> str:
             text += f" after {outage.after}"
         if outage.another:
             text = f"another outage: {text}"
-        if outage.one_of_several:
-            text = f"{outage.who}: {text}"
+        if outage.one_of_several or len(endpoints) > 1:
+            text = f"{endpoint_label(outage.who)}: {text}"
         if outage.promised is not None:
             text += f" (limit {outage.promised:g} s)"
         paragraphs.append(f"<p>{escape_capitalised(text)}</p>")

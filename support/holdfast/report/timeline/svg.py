@@ -95,7 +95,9 @@ def draw_timeline(timeline: FaultTimeline, *, standalone: bool = False) -> str:
     for span in timeline.downtimes:
         _draw_downtime(canvas, span)
     if judged_lanes := [lane for lane in timeline.lanes if lane.is_judged]:
-        _draw_latency(canvas, judged_lanes, timeline.latency_limit_s)
+        slowest = max(judged_lanes, key=lambda lane: max(bucket.slowest_s for bucket in lane.buckets))
+        title = "Latency" if len(judged_lanes) == 1 else f"Latency ({endpoint_label(slowest.name)})"
+        _draw_latency(canvas, slowest, title, timeline.latency_limit_s)
     canvas.bottom += 6
     for event, top in line_tops.items():
         if event.at <= canvas.end:
@@ -153,9 +155,15 @@ def _draw_event_labels(canvas: _Canvas, events: Sequence[TimelineEvent]) -> dict
     return line_tops
 
 
+def endpoint_label(name: str) -> str:
+    """Return what the report calls a stream of requests. The stored name is a key of the history, and cannot change."""
+    return name.replace("looks at pages", "page requests")
+
+
 def _lane_title(lane: RequestLane) -> str:
     failed = sum(bucket.failed for bucket in lane.buckets)
-    name = lane.name[:1].upper() + lane.name[1:]
+    label = endpoint_label(lane.name)
+    name = label[:1].upper() + label[1:]
     return f"{name}: {failed:,} failed" if failed else f"{name}: none failed"
 
 
@@ -202,12 +210,10 @@ def _draw_downtime(canvas: _Canvas, span: DowntimeSpan) -> None:
     canvas.bottom = y + 5
 
 
-def _draw_latency(canvas: _Canvas, lanes: Sequence[RequestLane], limit_s: float | None) -> None:
+def _draw_latency(canvas: _Canvas, lane: RequestLane, title: str, limit_s: float | None) -> None:
     """Draw the duration of each bucket's slowest request, successful or not, on a logarithmic scale."""
-    durations: list[float] = []
-    for lane in lanes:
-        durations.extend(max(_MIN_LATENCY_S, bucket.slowest_s) for bucket in lane.buckets)
-    canvas.title(f"Latency: up to {_format_latency(max(durations))}")
+    durations = [max(_MIN_LATENCY_S, bucket.slowest_s) for bucket in lane.buckets]
+    canvas.title(f"{title}: up to {_format_latency(max(durations))}")
     if limit_s:
         durations.append(limit_s)
     lowest_power = math.floor(math.log10(min(durations)))
@@ -222,16 +228,15 @@ def _draw_latency(canvas: _Canvas, lanes: Sequence[RequestLane], limit_s: float 
         canvas.horizontal(y_of(10**power), "grid")
     for power in (lowest_power, highest_power):
         canvas.text(0, y_of(10**power) + 3, _format_latency(10**power), "scale")
-    for lane in lanes:
-        commands = ""
-        previous_start = -math.inf
-        for bucket in lane.buckets:
-            y = y_of(bucket.slowest_s)
-            follows_a_gap = bucket.start - previous_start > 1.5 * lane.bucket_s
-            commands += f"M{canvas.x_of(bucket.start):g} {y}" if follows_a_gap else f"V{y}"
-            commands += f"H{canvas.x_of(bucket.start + lane.bucket_s):g}"
-            previous_start = bucket.start
-        canvas.path(commands, "latency")
+    commands = ""
+    previous_start = -math.inf
+    for bucket in lane.buckets:
+        y = y_of(bucket.slowest_s)
+        follows_a_gap = bucket.start - previous_start > 1.5 * lane.bucket_s
+        commands += f"M{canvas.x_of(bucket.start):g} {y}" if follows_a_gap else f"V{y}"
+        commands += f"H{canvas.x_of(bucket.start + lane.bucket_s):g}"
+        previous_start = bucket.start
+    canvas.path(commands, "latency")
     if limit_s:
         canvas.horizontal(y_of(limit_s), "limit")
         canvas.text(100, y_of(limit_s) - 4, f"limit {_format_latency(limit_s)}", "limit", "end")
