@@ -51,7 +51,7 @@ class Suggester:
         keyword = step.step_type.title()
         if readings_of(step, self._registry):
             problem, heading = "ambiguous", "Write the one that you mean:"
-            texts = self._first_valid(step, self._meanings(step, tokenize(step.name)), _MAX_READINGS)
+            texts = self._first_valid(step, self._meanings(step, tokenize(step.name), only_exact=True), _MAX_READINGS)
             texts = texts or self.similar_steps(step)
         else:
             problem, heading = "undefined", "Similar steps:"
@@ -116,9 +116,11 @@ class Suggester:
             if not similarity.are_opposites(step.step_type, " ".join(tokens), text):
                 yield text
 
-    def _meanings(self, step: Any, tokens: Tokens) -> list[str]:
-        """Return what the grammar makes of these words, including the meanings that are only close."""
+    def _meanings(self, step: Any, tokens: Tokens, *, only_exact: bool = False) -> list[str]:
+        """Return what the grammar makes of these words, by default including the meanings that are only close."""
         meanings = self._translator.grammar.meanings(step.step_type, tokens) if self._translator else []
+        if only_exact:
+            return [meaning for meaning in meanings if ONLY_SUGGESTED not in meaning]
         meanings.sort(key=lambda meaning: meaning.count(ONLY_SUGGESTED))
         return [meaning.replace(ONLY_SUGGESTED, "") for meaning in meanings]
 

@@ -167,6 +167,7 @@ When the node of the primary dies
 """
 
 FIRST_SUGGESTIONS = """
+When the main database server goes down => the primary database crashes
 Given 50 people are using the site => customers are using the website
 When the primray crashs => the primary database crashes
 When the primary hangs => the primary database hangs for 30 seconds
@@ -447,3 +448,9 @@ def test_every_step_in_the_readme_has_one_meaning() -> None:
     assert len(lines) > 15
     with steps_for(redis={"sessions": {"statefulset": "redis", "service": "redis"}}):
         assert [line for line in lines if len(meanings(line)) != 1] == []
+
+
+def test_the_readings_of_an_ambiguous_fault_keep_its_target() -> None:
+    readings = Suggester(registry).describe(step("When one of the checkout pods dies")).splitlines()[2:]
+    assert len(readings) == 3
+    assert all("a pod of the checkout" in reading for reading in readings)

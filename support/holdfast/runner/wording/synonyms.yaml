@@ -285,7 +285,7 @@ phrases:
       <the> <primary> [<server>] [<pod> | server]
       <the> <server> <primary> [<pod> | server]
       <the> <primary> [<pod> | server | database] of <the> <server>
-    the primary <server>?: <the> <server>
+    the primary <server>?: <the> <server> | <the> main/active <server> [<pod> | server]
 
   one pod:
     a pod of the <part>: |
