@@ -128,10 +128,17 @@ def _assert_deleted_pod_is_replaced(world: World, deletion: replacement.Deletion
     limit_had_passed = SYSTEM_CLOCK.now() - deletion.at > limit
     replacement.assert_replaced(world, name, limit)
     replacement.assert_all_replicas(world, name)
-    if limit_had_passed:
-        new_pods = [pod for pod in world.installation.parts.ready_pods(name) if pod.uid not in deletion.uids_before]
-        first_ready = sorted(new_pods, key=lambda pod: pod.ready_since)[:1]  # an autoscaler may have added others
-        assert_were_ready_in_time(world, name, first_ready, limit, elapsed=SYSTEM_CLOCK.now() - deletion.at)
+    if not limit_had_passed:
+        return
+    elapsed = SYSTEM_CLOCK.now() - deletion.at
+    ready_pods = world.installation.parts.ready_pods(name)
+    new_pods = [pod for pod in ready_pods if pod.uid not in deletion.uids_before and pod.ready_since]
+    if new_pods:
+        first_ready = min(new_pods, key=lambda pod: pod.ready_since)  # an autoscaler may have added others
+        assert_were_ready_in_time(world, name, [first_ready], limit, elapsed=elapsed)
+    else:
+        statement = f"The pod of {the(name)} was replaced within {limit:g} s"
+        attach_inference(statement, f"its state at the first check, {elapsed:.0f} s after the fault")
 
 
 def _assert_lost_pods_are_back(world: World, name: str, limit: float) -> None:
