@@ -16,7 +16,7 @@ from holdfast.scenario.world import BehaveContext
 
 @then("every part was running within {limit:Duration} after the installation")
 def every_part_is_running(context: BehaveContext, limit: Duration) -> None:
-    """Every workload has its agreed number of pods, all ready and at the current revision."""
+    """Every workload has the profile's number of pods, all ready and at the current revision."""
     seconds_left = inspect_system(context.world, readiness.WorkloadsReadiness, readiness.read).left(limit)
     observe = readiness.state_poller(context.world.installation)
     context.world.eventually(
@@ -61,7 +61,7 @@ def each_address_leads_to_working_instances(context: BehaveContext) -> None:
 
 @then("every database and cache server keeps its data on a disk of its own")
 def data_lies_on_own_disks(context: BehaveContext) -> None:
-    """Each persistent volume has the agreed size, and really holds the data of one running server."""
+    """Each persistent volume has the profile's size, and really holds the data of one running server."""
     claims = inspect_system(context.world, volumes.ClaimInventory, volumes.read_claims)
     expect(
         claims,
@@ -75,7 +75,7 @@ def data_lies_on_own_disks(context: BehaveContext) -> None:
     formerly="the front calls the application at its internal address",
 )
 def proxy_calls_application(context: BehaveContext) -> None:
-    """Send requests from a proxy pod to the application's Service, on every agreed port."""
+    """Send requests from a proxy pod to the application's Service, on every port in the profile."""
     context.world.things.put(request_logs.request_from_front_pod(context.world.installation))
 
 

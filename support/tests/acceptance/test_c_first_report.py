@@ -54,6 +54,6 @@ def test_a_stranger_has_a_report_in_ten_minutes(run: Run, kubeconfig: Path, tmp_
     ran = run("bash", "-c", f"cd {team} || exit\n{way}", env=env)
     assert ran.code == 0, ran.trouble
     summary = ran.text[-1000:]  # characters
-    assert re.search(r"\b([1-9]\d*) of \1 checks? (is|are) green", summary), summary
+    assert re.search(r"^1 scenario passed$", summary, re.MULTILINE), summary
     assert str(team / "reports/latest/index.html") in ran.text
     assert ran.seconds < PROMISED_S, f"it took {ran.seconds / 60:.1f} minutes"

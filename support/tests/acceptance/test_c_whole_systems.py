@@ -136,4 +136,4 @@ def test_a_run_gets_the_optional_program_that_it_needs(run: Run, profile: str, s
 def test_a_system_keeps_its_promises(run: Run, profile: str, selection: str) -> None:
     ran = run(HOLDFAST, "test", "--profile", profile, "--tags", selection)
     assert ran.code == 0, ran.trouble
-    assert re.search(r"\b([1-9]\d*) of \1 (checks are|check is) green", ran.text), ran.text
+    assert re.search(r"^(All \d+ scenarios|1 scenario) passed", ran.text, re.MULTILINE), ran.text

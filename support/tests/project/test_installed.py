@@ -129,7 +129,7 @@ def test_the_wheel_has_all_that_is_shipped_and_no_tests(programs: Path) -> None:
         ("test --dry-run", ExitCode.OK, "All steps are defined."),
         ("test --dry-run features/redis", ExitCode.OK, "All steps are defined."),
         ("catalogue", ExitCode.OK, "WB-101"),
-        ("steps database", ExitCode.OK, "e.g. "),
+        ("steps database", ExitCode.OK, "When the primary database crashes"),
         ("report", ExitCode.NOTHING_RUN, "There are no results"),
         ("profile check notes --offline", ExitCode.OK, "is valid"),
         ("prove JS-S-08", ExitCode.UNSAFE_TARGET, "only sabotages example systems"),

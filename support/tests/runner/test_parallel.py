@@ -72,7 +72,7 @@ def both(tmp_path_factory: pytest.TempPathFactory) -> tuple[Ran, Ran, Path, Path
 def test_report_summary_and_exit_code_are_those_of_behave_alone(both: tuple[Ran, Ran, Path, Path]) -> None:
     alone, beside, _, _ = both
     assert beside.statuses == alone.statuses
-    assert beside.summary == alone.summary
+    assert beside.summary == [*alone.summary, '"Skipped" includes what was not selected.']
     assert beside.code == alone.code == 1
 
 

@@ -150,6 +150,18 @@ ONLY_FOR_TEAMS = {
     "the downtime is at most {limit:Duration}",
     "the downtime is less than {limit:Duration}",
     "the error rate stays below {share:Percent}",
+    "{who:Somebody} opens the website",
+    '{who:Somebody} opens the page "{path}"',
+    "the page loads",
+    "the page loads within {limit:Duration}",
+    "the response status is {status:Count}",
+    'the page contains "{text}"',
+    'the page does not contain "{text}"',
+    "the {part:Complete} is healthy",
+    "the {part:Complete} has {pods:Count} ready pods",
+    "the {part:Complete} has at least {min_pods:Count} ready pods",
+    "the {part:Complete} has {pods:Count} ready pods within {limit:Duration}",
+    "the {part:Complete} has at least {min_pods:Count} ready pods within {limit:Duration}",
 }
 
 
