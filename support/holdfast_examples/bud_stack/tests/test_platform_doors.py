@@ -29,7 +29,7 @@ _EXCLUDED_TAGS = {"disruptive", "destructive", "slow", "needs.own.dapr"}
 HARMLESS = [
     pytest.param(scenario, tags, id=scenario.name)
     for scenario, tags in scenarios("bud-stack")
-    if not tags & _EXCLUDED_TAGS and "forged sender" not in scenario.name  # localhost may set X-Forwarded-For
+    if not tags & _EXCLUDED_TAGS and "forged network" not in scenario.name  # localhost may set X-Forwarded-For
 ]
 ACCOUNTS = [case for case in HARMLESS if {"BS-101", "BS-102", "BS-123"} & case.values[1]]  # type: ignore[operator]
 
