@@ -91,13 +91,13 @@ class _ProfileSchemaGenerator(GenerateJsonSchema):
 
 
 def _or_text(described: JsonSchemaValue, pattern: str, message: str) -> JsonSchemaValue:
-    """Also accept a string that matches `pattern` or has a variable. Editors show `message` for other strings."""
+    """Widen a schema to strings that match `pattern` or have a variable. Editors show `message` for other strings."""
     types = [described["type"], "string"]
     return described | {"type": types, "pattern": f"{pattern}|{_VARIABLE}", "patternErrorMessage": message}
 
 
 def _with_short_forms(described: JsonSchemaValue) -> JsonSchemaValue:
-    """Also accept a plain value in place of a section, and a single item in place of a list."""
+    """Widen a schema to a plain value in place of a section, and a single item in place of a list."""
     if "properties" in described:
         return described | {"type": ["object", *_SCALAR_TYPES]}
     if isinstance(values := described.get("additionalProperties"), dict):
