@@ -20,11 +20,15 @@ _BEFORE_FAULT_S = 2.0  # a server that confirmed writes this shortly before a fa
 
 
 def build_timeline(
-    faults: Sequence[InjectedFault], traffics: Sequence[Traffic], step_ends: Sequence[TimelineEvent] = ()
+    faults: Sequence[InjectedFault],
+    traffics: Sequence[Traffic],
+    step_ends: Sequence[TimelineEvent] = (),
+    origin: float | None = None,
 ) -> FaultTimeline | None:
     """Return the timeline of these faults and this traffic, or None if neither has begun.
 
     `step_ends` are on the runner's clock. They are shown only without traffic, as the only evidence of the recovery.
+    Times count from `origin`, which is on that clock too, or else from the first fault.
     """
     faults = [fault for fault in faults if isfinite(fault.started_at)]
     recorded = []
@@ -33,13 +37,14 @@ def build_timeline(
             recorded.append((traffic, attempts))
 
     notes = []
-    if faults:
+    if origin is None and faults:
         origin = faults[0].started_at
-    elif recorded:
+    has_baseline = origin is not None
+    if origin is None:
+        if not recorded:
+            return None
         origin = min(traffic.run.to_suite_time(attempts[0].planned) for traffic, attempts in recorded)
         notes.append("No fault was injected. Times count from the first request.")
-    else:
-        return None
 
     events = _shifted(_fault_events(faults), -origin)
     if not recorded:
@@ -51,7 +56,8 @@ def build_timeline(
     for traffic, attempts in recorded:
         results = traffic.step_results
         offset = traffic.run.to_suite_time(0.0) - origin  # from the observer's clock to the timeline's
-        lanes += _lanes(traffic, _without_long_baseline(traffic, attempts, -offset) if faults else attempts, offset)
+        shown = _without_long_baseline(traffic, attempts, -offset) if has_baseline else attempts
+        lanes += _lanes(traffic, shown, offset)
         events += _shifted([*_takeovers(traffic, attempts), *results.timeline_events], offset)
         for span in dict.fromkeys(results.judged_downtimes):
             downtimes.append(replace(span, start=round(span.start + offset, 3), end=round(span.end + offset, 3)))
