@@ -16,6 +16,8 @@ from holdfast.base.paths import feature_dirs
 _PROMISE_TEXT_KEYS = ("id", "title", "capability", "harm", "source", "priority", "limit", "tests")
 _ITEM_TEXT_KEYS = {"how", "tag", "fallback_tag", "includes", "untested"}
 _HARM_LEVELS = ("none", "disruptive", "destructive")
+# Ids that were free in a release, so a team may have given them to promises of its own. The team's catalogue wins.
+_FORMERLY_FREE_IDS = ("WB-117", "WB-118", "WB-119", "WB-120", "PG-118")
 
 
 @dataclass(frozen=True, slots=True)
@@ -131,13 +133,17 @@ def _load_catalogues(folder: Path | None) -> Sequence[tuple[str, Any]]:
     bodies: dict[Path, Any] = {}
     file_by_id: dict[str, str] = {}
     directories = [folder] if folder else [features / "requirements" for features in feature_dirs()]
+    all_ids: set[str] = set()
     for directory in directories:
+        for promise_id in _FORMERLY_FREE_IDS:
+            file_by_id.pop(promise_id, None)
         for file in sorted(directory.glob("[!.]*.yaml")):  # skips the hidden files of editors
             bodies[file] = _read_catalogue(file, file_by_id)
+        all_ids.update(file_by_id)
     for file, body in bodies.items():
         for _, entry in _document_entries(body.get("document", {})):
             for promise_id in _listed_ids(entry):
-                if promise_id not in file_by_id:
+                if promise_id not in all_ids:
                     raise _invalid_catalogue_error(
                         file, f"`document` names {promise_id}, which is not the id of any promise."
                     )

@@ -73,8 +73,13 @@ def _mistakes_in_promises(body: Any) -> Iterable[str]:
     """Return a message for each feature folder or promise id in the raw profile that does not exist."""
     catalogued = sorted({promise.system for promise in promises().values()} - {"suite"})
     folders = [*GENERAL_FOLDERS, *nouns_in(body), *own_sections(), *catalogued]
-    known = {"promises": folders, "limits": list(promises()), "expected": list(promises())}
-    return chain.from_iterable(unknown_name_errors(body, (key,), names) for key, names in known.items())
+    errors = list(unknown_name_errors(body, ("promises",), folders))
+    for key in ("also_promises", "limits", "expected"):
+        errors.extend(unknown_name_errors(body, (key,), list(promises())))
+    for promise in filter(None, map(promises().get, names_at(body, "also_promises"))):
+        if promise.system not in names_at(body, "promises"):
+            errors.append(f"also_promises: {promise.id} would never run. Add {promise.system!r} to `promises`.")
+    return errors
 
 
 def _validate_own_section(body: Any) -> tuple[dict[str, bool], list[str]]:

@@ -147,6 +147,8 @@ class Profile(_Stores):
 
     promises: list[str]
     """the folders below features/ to run, such as [web]; []: only your own features"""
+    also_promises: list[str] = []
+    """the ids of promises that run only on request, such as [WB-117, PG-118]; `promises` must list their folders"""
     cluster: LocationSection
     """the cluster and namespace of the system"""
     variables: dict[str, str] = {}

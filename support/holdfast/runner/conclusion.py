@@ -28,6 +28,7 @@ from holdfast.report.outages import read_fault_outages
 from holdfast.report.proofs import read_proofs
 from holdfast.report.summary import escape_markdown, summary
 from holdfast.report.verdict import PromiseResults, RunVerdict, ScenarioResult, judge, read_raw_results, read_results
+from holdfast.runner.on_request import promises_on_request
 from holdfast.runner.tags import promise_ids
 
 UNFINISHED = "The run has not finished: it is still in progress, has crashed, or was killed."
@@ -62,7 +63,9 @@ def read_run_verdict(results: Path, scenarios: Mapping[str, list[str]] | None = 
         for promise in promises().values()
         if promise.id in scenario_counts or not promise.tests
     }
-    return judge(system_by_promise, scenario_counts, read_results(results))
+    verdict = judge(system_by_promise, scenario_counts, read_results(results))
+    optional = promises_on_request()  # a run that was not asked for these is complete without them
+    return replace(verdict, judged=[judged for judged in verdict.judged if judged.results or judged.id not in optional])
 
 
 def coverage_lines(verdict: RunVerdict) -> list[str]:

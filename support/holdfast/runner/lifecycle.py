@@ -43,7 +43,7 @@ from holdfast.report.environment import FULL_RUN_COMMAND_PROPERTY, LEFTOVER_DATA
 from holdfast.report.folders import results_dir
 from holdfast.report.formatter import add_checked_promises, add_diagnosed_causes, add_known_defects, flaky_pass_message
 from holdfast.report.report import write_environment
-from holdfast.runner import order, rbac
+from holdfast.runner import on_request, order, rbac
 from holdfast.runner.agreed_limits import known_defects
 from holdfast.runner.cluster_setup import create_stop_watch, install_observer, open_fault_session, resolve_pod_source
 from holdfast.runner.cpu_steal import CpuTicks
@@ -75,7 +75,10 @@ def features_for_targets(features: Sequence[Any], config: Any) -> list[Any]:
     respond.
     """
     cluster_choice = choice.choose_and_export(lambda line: sys.stdout.write(f"{line}\n"))
-    expanded = expand_for_targets(features, choice.choose_profiles(cluster_choice))
+    profiles = choice.choose_profiles(cluster_choice)
+    expanded = expand_for_targets(features, profiles)
+    if unrequested := on_request.deselect_unrequested(expanded, profiles, config):
+        sys.stdout.write(f"Left out, because {on_request.REASON}: {', '.join(unrequested)}.\n")
     hooks = hooks_for(cluster_choice.platform)
     deploy_problems = {
         name: hooks.why_not_deployed(name) for name in {target_of_feature(feature).profile for feature in expanded}

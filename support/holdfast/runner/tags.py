@@ -140,6 +140,7 @@ REGISTRY: tuple[Tag, ...] = (
     ),
     Tag("smoke", "when", "takes seconds and injects no fault; it may write test data"),
     Tag("nightly", "when", "too long for every change: runs only where --tags names it"),
+    Tag("on-request", "when", "a shipped scenario that runs only if `also_promises` or --tags names its promise"),
     Tag("disruptive", "harm", "stops parts of the system; runs alone in its namespace"),
     Tag("destructive", "harm", "stops the whole system, or a node under it; needs the cluster for itself"),
     Tag("wip", "state", "work in progress: skipped unless it is selected by this tag and injects no fault"),

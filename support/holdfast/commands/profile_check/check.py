@@ -34,7 +34,7 @@ from holdfast.profiles.live import complete_from_cluster
 from holdfast.profiles.stores import Server
 from holdfast.profiles.subject import narrow_profile
 from holdfast.report.labels import bare_name_of
-from holdfast.runner import rbac
+from holdfast.runner import on_request, rbac
 from holdfast.runner.cluster_setup import create_guards
 from holdfast.runner.feature_targets import FeatureTarget, targets_of_file
 from holdfast.runner.lifecycle import require_testable_namespace
@@ -390,7 +390,9 @@ def _plan_scenarios(
         plans = []
         for scenario in feature.walk_scenarios():
             tags = set(map(str, scenario.effective_tags))
-            plans.append((scenario, tags, why_disabled(tags, today), needs(tags), promise_ids(tags)))
+            is_unrequested = on_request.is_left_out(scenario, profile.also_promises)
+            reason = on_request.REASON if is_unrequested else why_disabled(tags, today)
+            plans.append((scenario, tags, reason, needs(tags), promise_ids(tags)))
         for target in feature_targets:
             title = (
                 f"{feature.name} ({target})"

@@ -1,0 +1,90 @@
+"""Leaves out the shipped scenarios tagged @on-request, unless the profile or --tags names their promise.
+
+These scenarios break more than earlier releases did. So a broad selection, such as `--tags @disruptive` or none at all,
+must not begin to run them after an upgrade.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable, Iterator, Mapping
+from typing import Any
+
+from behave.tag_expression import TagExpressionProtocol, make_tag_expression
+from behave.tag_expression.model import And, Literal, Not, Or
+
+from holdfast.base.feature_files import features_of, features_that_may_run
+from holdfast.base.paths import is_user_feature
+from holdfast.profiles import Profile
+from holdfast.runner.feature_targets import target_of_feature
+from holdfast.runner.order import selected_scenarios
+from holdfast.runner.reading import tag_syntax
+from holdfast.runner.tags import promise_ids, tags_in
+
+TAG = "on-request"
+REASON = "they run only if `also_promises` in the profile or --tags names them"
+
+
+def is_left_out(scenario: Any, requested: Collection[str]) -> bool:
+    """Return whether a scenario runs only on request, and none of its promises is among the requested ids."""
+    tags = set(map(str, scenario.effective_tags))
+    return TAG in tags and not is_user_feature(scenario.filename) and tags.isdisjoint(requested)
+
+
+def promises_on_request() -> set[str]:
+    """Return the ids of the shipped promises that run only on request."""
+    ids: set[str] = set()
+    for _, feature in features_of():
+        for scenario in feature.walk_scenarios():
+            if is_left_out(scenario, ()):
+                ids.update(promise_ids(map(str, scenario.effective_tags)))
+    return ids
+
+
+def deselect_unrequested(features: Iterable[Any], profiles: Mapping[str, Profile], config: Any) -> list[str]:
+    """Deselect the scenarios that nobody has asked for. Return the ids of those that would otherwise have run.
+
+    Each feature must already be bound to its target.
+    """
+    if config.userdata.getbool("only_failed"):  # it runs only what an earlier run was asked for
+        return []
+    features = list(features)
+    selected_ids = _ids_named_by(config)
+    if selected_ids:
+        selected_ids -= _team_tags(features)
+    left_out: set[str] = set()
+    for scenario in list(selected_scenarios(features, config)):
+        profile = profiles.get(target_of_feature(scenario.feature).profile)
+        listed_ids = profile.also_promises if profile else []
+        if is_left_out(scenario, {*selected_ids, *listed_ids}):
+            scenario.mark_skipped()
+            if profile:
+                left_out.update(promise_ids(map(str, scenario.effective_tags)))
+    return sorted(left_out)
+
+
+def _ids_named_by(config: Any) -> set[str]:
+    """Return the promise ids that --tags asks for. Wildcards, aliases and negated ids do not count."""
+    names: list[str] = []
+    for text in filter(None, tag_syntax.expressions_of(config)):
+        names.extend(_wanted_tags(make_tag_expression(text, TagExpressionProtocol.V2)))
+    return set(promise_ids(names))
+
+
+def _wanted_tags(expression: Any, *, negated: bool = False) -> Iterator[str]:
+    """Yield the tags that a parsed tag expression names without negating them."""
+    if isinstance(expression, Not):
+        yield from _wanted_tags(expression.term, negated=not negated)
+    elif isinstance(expression, And | Or):
+        for term in expression.terms:
+            yield from _wanted_tags(term, negated=negated)
+    elif isinstance(expression, Literal) and not negated:
+        yield expression.name
+
+
+def _team_tags(features: Iterable[Any]) -> set[str]:
+    """Return the tags of the team's own features. If one equals a shipped id, --tags means the team's scenario."""
+    tags: set[str] = set()
+    for feature in (*features, *(feature for _, feature in features_that_may_run())):
+        if is_user_feature(feature.filename):
+            tags.update(tags_in(feature))
+    return tags
