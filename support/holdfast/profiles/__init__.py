@@ -18,7 +18,7 @@ from holdfast.profiles.files import file_of, known_profiles, profile_names, read
 from holdfast.profiles.limit_checks import limit_type_errors, unmatched_limit_errors
 from holdfast.profiles.mistakes import MAX_REPORTED_ERRORS, describe_errors
 from holdfast.profiles.model import Profile
-from holdfast.profiles.names import GENERAL_FOLDERS, mistakes_in_names, nouns_in, unknown_name_errors
+from holdfast.profiles.names import GENERAL_FOLDERS, mistakes_in_names, names_at, nouns_in, unknown_name_errors
 from holdfast.profiles.own import own_sections
 from holdfast.profiles.variables import substitute_variables
 
