@@ -15,7 +15,7 @@ from holdfast.profiles.section import Section
 _LABEL = r"[a-z0-9_]([a-z0-9_-]{0,61}[a-z0-9])?"
 
 
-def _normalise_host(text: str) -> str:
+def normalise_host(text: str) -> str:
     """Validate a DNS name or IP address and return its canonical spelling, so that opt-ins can be matched to it.
 
     The error never repeats the value, which may be a URL with a password.
@@ -27,7 +27,7 @@ def _normalise_host(text: str) -> str:
     return text.lower()
 
 
-Host = Annotated[str, AfterValidator(_normalise_host)]
+Host = Annotated[str, AfterValidator(normalise_host)]
 
 
 class External(Section):

@@ -27,13 +27,13 @@ def complete_from_cluster(profile: Profile, cluster: Cluster) -> Profile:
 
     An entry whose workload does not exist gets a selector that matches no pod.
     """
-    namespace = profile.cluster.namespace
     futures: dict[str, dict[str, Future[Any]]] = {}
     with ThreadPoolExecutor(_MAX_CONCURRENT_REQUESTS) as pool:
         for key in ("workloads", *KINDS):
             entries = getattr(profile, key)
             futures[key] = {
-                name: pool.submit(_complete_entry, entry, cluster, namespace) for name, entry in entries.items()
+                name: pool.submit(_complete_entry, entry, cluster, profile.namespace_of(name))
+                for name, entry in entries.items()
             }
     groups: dict[str, Any] = {}
     for key, by_name in futures.items():

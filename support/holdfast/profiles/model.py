@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, Annotated, Any
 
-from pydantic import BeforeValidator, Field, model_validator
+from pydantic import BeforeValidator, Field, PrivateAttr, model_validator
 
 from holdfast.profiles.observer import ObserverSection
 from holdfast.profiles.overrides import PER_HOST_OPT_INS, Allow, ChangedLimit, KnownDefect, Lacks
@@ -190,12 +190,34 @@ class Profile(_Stores):
     own: dict[str, Any] = {}
     """settings that are specific to the system named under `promises`"""
 
+    _home_namespace: str = PrivateAttr("")  # set by `seen_from`
+
+    @model_validator(mode="after")
+    def _validate_namespaces(self) -> Profile:
+        """Require each website's application in `cluster.namespace`, and a known target for each opt-in elsewhere."""
+        for site in self.web.values():
+            application = site.workloads[-1] if site.workloads else ""
+            if application in self.entries and self.shared_name(application):
+                raise ValueError(
+                    f"{application} is a website's application, so it must be in `cluster.namespace`: "
+                    "change that key, and set `namespace` on the entries that are elsewhere"
+                )
+        known = sorted(
+            {f"{self.namespace_of(name)}/{self.entry(self.main_entry_of(name)).name}" for name in self.entries}
+        )
+        for key in ("faults_on", "test_data"):
+            for target in getattr(self.allow, key):
+                is_host = key == "test_data" and "/" not in target
+                if not is_host and target not in known:
+                    raise ValueError(f"allow.{key}: no entry is {target}; the profile has {', '.join(known) or 'none'}")
+        return self
+
     @model_validator(mode="after")
     def _validate_allowed_hosts(self) -> Profile:
         """Require every host under `allow` to be the host of an external store in this profile."""
         hosts = sorted({store.name for store in self.external_stores.values()})
         for key in PER_HOST_OPT_INS:
-            if unknown := [host for host in getattr(self.allow, key) if host not in hosts]:
+            if unknown := [host for host in getattr(self.allow, key) if host not in hosts and "/" not in host]:
                 known = ", ".join(hosts) or "none"
                 raise ValueError(f"allow.{key}: no store has the `external.host` {unknown[0]}; the profile has {known}")
         return self
@@ -230,6 +252,60 @@ class Profile(_Stores):
         for name, store in stores.items():
             companions.update(store.companions(name))
         return {**self.workloads, **stores, **companions}
+
+    def namespace_of(self, name: str) -> str:
+        """Return the namespace of the workload, store or companion with this name. Raises ValueError if unknown."""
+        return self.entry(self.main_entry_of(name)).kubernetes_namespace or self.home_namespace
+
+    @property
+    def home_namespace(self) -> str:
+        """The team's own namespace, which the profile's file gives as `cluster.namespace`."""
+        return self._home_namespace or self.cluster.namespace
+
+    def seen_from(self, namespace: str) -> Profile:
+        """Return the profile with this `cluster.namespace`, for code about an entry there. No entry moves."""
+        if namespace == self.cluster.namespace:
+            return self
+        profile = self.model_copy(update={"cluster": self.cluster.model_copy(update={"namespace": namespace})})
+        profile._home_namespace = self.home_namespace
+        return profile
+
+    def shared_name(self, name: str) -> str:
+        """Return <namespace>/<Kubernetes name>, as opt-ins name an entry in another namespace. Empty for any other."""
+        namespace = self.namespace_of(name)
+        return "" if namespace == self.home_namespace else f"{namespace}/{self.entry(self.main_entry_of(name)).name}"
+
+    def why_no_faults_on(self, name: str) -> str:
+        """Return the opt-in that a fault on this entry lacks because it is in another namespace, or ""."""
+        target = self.shared_name(name)
+        return self.allow.why_no_faults_on(target) if target else ""
+
+    def why_no_test_data_in(self, name: str) -> str:
+        """Return the opt-in that a write to this store lacks because it is in another namespace, or ""."""
+        target = self.shared_name(name)
+        return self.allow.why_no_test_data(target) if target else ""
+
+    @property
+    def fault_namespaces(self) -> list[str]:
+        """The namespaces that faults may hit: the team's own, and those with an entry under `allow.faults_on`."""
+        allowed = [self.namespace_of(name) for name in self.entries if not self.why_no_faults_on(name)]
+        return [namespace for namespace in self.namespaces if namespace in (self.home_namespace, *allowed)]
+
+    @property
+    def namespaces(self) -> list[str]:
+        """All namespaces of the platform: first `cluster.namespace`, then those that entries name."""
+        return list(dict.fromkeys([self.cluster.namespace, *map(self.namespace_of, self.entries)]))
+
+    def entries_in(self, namespace: str) -> Mapping[str, WorkloadSection]:
+        """Return the entries whose pods run in this namespace, by name."""
+        return {name: entry for name, entry in self.entries.items() if self.namespace_of(name) == namespace}
+
+    def main_entry_of(self, name: str) -> str:
+        """Return the store's name for one of its companions, such as its Sentinels, and any other name unchanged."""
+        for store_name, store in self.stores.items():
+            if name in store.companions(store_name):
+                return store_name
+        return name
 
     def kind_of(self, name: str) -> str:
         """Return the technology's key, such as "redis", for the name of a store or its companion, and otherwise ""."""

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import re
 from datetime import date
-from typing import Any
+from typing import Annotated, Any
 
-from pydantic import Field, ValidationInfo, field_validator, model_validator
+from pydantic import AfterValidator, Field, ValidationInfo, field_validator, model_validator
 
-from holdfast.profiles.external import Host
+from holdfast.profiles.external import Host, normalise_host
 from holdfast.profiles.section import Section
 from holdfast.profiles.values import validate_opt_in, validate_reason
 
@@ -19,6 +19,11 @@ DURATION_PATTERN = re.compile(r"(?:[1-9]\d*(?:\.\d+)?|0\.0*[1-9]\d*) (?:millisec
 def space_percent_signs(text: str) -> str:
     """Put a space between each number and its percent sign, as the features do."""
     return re.sub(r"(?<=\d)\s?%", " %", text)
+
+
+def _normalise_store(text: str) -> str:
+    """Validate how an opt-in names a store: as <namespace>/<name>, or by its host."""
+    return text if re.fullmatch(r"[a-z0-9-]+/[a-z0-9.-]+", text) else normalise_host(text)
 
 
 class ChangedLimit(Section):
@@ -115,16 +120,21 @@ class Allow(Section):
     """why `holdfast rights` may print the cluster-wide permissions of scenarios that create temporary namespaces"""
     fail_over: dict[Host, str] = {}
     """host of a store outside the cluster -> why its `fail_over` may be run; it implies `test_data`"""
-    test_data: dict[Host, str] = {}
-    """host of a store outside the cluster -> why holdfast may write its own table or keys there"""
+    test_data: dict[Annotated[str, AfterValidator(_normalise_store)], str] = {}
+    """host of a store outside the cluster, or <namespace>/<name> of one in another namespace -> why holdfast may write
+    its own table or keys there"""
+    faults_on: dict[str, str] = {}
+    """<namespace>/<name> of a store or workload in another namespace -> why faults may hit it; implies `test_data`"""
 
     @field_validator("*", mode="before")
     @classmethod
     def _validate_opt_ins(cls, raw: Any, info: ValidationInfo) -> Any:
-        """Require each opt-in to be a real reason, or for external stores a mapping from hosts to reasons."""
-        if info.field_name not in PER_HOST_OPT_INS:
+        """Require each opt-in to be a real reason, or a mapping from its targets to reasons."""
+        if info.field_name not in (*PER_HOST_OPT_INS, "faults_on"):
             return validate_opt_in(raw)
         if not isinstance(raw, dict) or not all(str(validate_opt_in(text)).strip() for text in raw.values()):
+            if info.field_name == "faults_on":
+                raise ValueError('name each store or workload: write {<namespace>/<name>: "<reason>"}')
             raise ValueError('an external store needs an opt-in for its host: write {<host>: "<reason>"}')
         return raw
 
@@ -133,11 +143,26 @@ class Allow(Section):
         return "" if host in self.fail_over else f"the profile does not name {host} under `allow.fail_over`"
 
     def why_no_test_data(self, host: str) -> str:
-        """Return why holdfast may not write test data to the external store at this host, or "" if it may."""
-        allowed = host in (*self.fail_over, *self.test_data)
-        return "" if allowed else f"the profile does not name {host} under `allow.test_data`"
+        """Return why holdfast may not write test data to the store at this host or <namespace>/<name>, or ""."""
+        if host in (*self.fail_over, *self.faults_on, *self.test_data):
+            return ""
+        if "/" in host:
+            return _missing_opt_in("test_data", "it writes test data to", host)
+        return f"the profile does not name {host} under `allow.test_data`"
+
+    def why_no_faults_on(self, target: str) -> str:
+        """Return why no fault may hit <namespace>/<name>, which is in another namespace, or "" if one may."""
+        return "" if target in self.faults_on else _missing_opt_in("faults_on", "it hits", target)
 
     @property
     def cordons(self) -> bool:
         """Whether holdfast may cordon nodes."""
         return bool(self.cordon or self.drain)
+
+
+def _missing_opt_in(key: str, action: str, target: str) -> str:
+    """Return the skip reason for an action in another namespace, with the line that allows it."""
+    return (
+        f"{action} {target}, which other teams may use; "
+        f'if its owners agree, add `allow: {{{key}: {{{target}: "<reason>"}}}}` to the profile'
+    )

@@ -119,6 +119,14 @@ class StoreSection(Server):
             raise ValueError("an external store has no container to read env:<VARIABLE> from: use <secret>/<key>")
         return self
 
+    @model_validator(mode="after")
+    def _reject_namespace_of_companion(self) -> StoreSection:
+        for key in self.companion_keys:
+            companion = getattr(self, key)
+            if companion and companion.kubernetes_namespace:
+                raise ValueError(f"{key} is always in the namespace of its store: set `namespace` only on the store")
+        return self
+
     @property
     def has_pods(self) -> bool:
         return not isinstance(self.external, External)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import inspect
 import re
 from collections.abc import Mapping
 from dataclasses import dataclass
@@ -10,7 +11,7 @@ from pydantic import Field, field_validator, model_validator
 
 from holdfast.profiles import values
 from holdfast.profiles.section import Section
-from holdfast.profiles.values import Name, NameOrEmpty, Quantity
+from holdfast.profiles.values import Name, NameOrEmpty, NamespaceOrEmpty, Quantity
 
 
 class Autoscaler(Section):
@@ -77,6 +78,8 @@ class WorkloadSection(Section):
     """the DaemonSet"""
     owner: str = Field("", pattern=r"^([A-Z]\w*/[a-z0-9][a-z0-9.-]*(,[a-z0-9][a-z0-9.-]*)*)?$")
     """<Kind>/<name> of any other owner of its ReplicaSets or pods, such as Rollout/site; several: <Kind>/<a>,<b>"""
+    namespace: NamespaceOrEmpty = ""
+    """the namespace of its pods, Services and Secrets; empty: `cluster.namespace`"""
     replicas: int | AtLeast = 1
     """the total number of pods, or {at_least: 2}; with `autoscaler`, its bounds apply instead"""
     autoscaler: Autoscaler | None = None
@@ -150,6 +153,14 @@ class WorkloadSection(Section):
     def has_pods(self) -> bool:
         """Whether the entry runs in the cluster. It is False only for an external store."""
         return True
+
+    @property
+    def kubernetes_namespace(self) -> str:
+        """The key `namespace`, unless a plugin defines that key to mean something else, such as a prefix for data."""
+        if not self.namespace:
+            return ""
+        definer = next(cls for cls in type(self).__mro__ if "namespace" in inspect.get_annotations(cls))
+        return self.namespace if definer is WorkloadSection else ""
 
     @property
     def operated(self) -> OperatorResource | None:

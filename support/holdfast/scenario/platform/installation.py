@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 import base64
+import copy
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cached_property
-from typing import Any, ClassVar, TypeVar, cast
+from typing import Any, ClassVar, Self, TypeVar, cast
 from urllib.parse import urlsplit
 
 from holdfast.base.errors import Unknown
@@ -52,12 +53,14 @@ class Installation:
     # How long the system must stay healthy before the next scenario. One good poll may fall between two bad ones.
     stable_period_s: ClassVar[float] = 5.0
 
+    _original: Self | None = None  # set on the views that `seen_from` returns
+
     def __init__(self, world: ScenarioScope) -> None:
         suite = world.suite
         self.cluster = suite.cluster
         self.profile = narrow_profile(suite.profile, world.subject)
         self.run = suite.run
-        self.namespace = suite.profile.cluster.namespace
+        self.namespace = self.profile.cluster.namespace
         self.subject = world.subject  # the profile's entry that the scenario is about; empty for the whole system
         self.clean_up: CleanUp = world.register
         self.left_data = ScenarioLeftovers(world)
@@ -68,6 +71,28 @@ class Installation:
         self._opened: list[IngressClient] = []
         # Registered first so that it runs last, because other clean-ups may still need the client.
         world.register("close the connection to the Ingress", self._close)
+
+    # Other namespaces
+
+    def at(self, name: str) -> Self:
+        """Return the installation as seen from the namespace of the profile's entry with this name."""
+        return self.seen_from(self.profile.namespace_of(name))
+
+    def seen_from(self, namespace: str) -> Self:
+        """Return a view whose `namespace` is this one, and which reads Services, Secrets and ConfigMaps there.
+
+        Each `Workload` gets the view from its own namespace as `system`, so a store need not know of any other.
+        """
+        original = self._original or self
+        if namespace == original.namespace:
+            return original
+        view = copy.copy(original)
+        view._original = original
+        view.namespace = namespace
+        view.profile = original.profile.seen_from(namespace)
+        view.parts = WorkloadReader(view.cluster, view.profile)
+        view.service_reader = ServiceReader(view.cluster, view.profile, view.parts)
+        return view
 
     # Workloads and stores
 
@@ -84,10 +109,12 @@ class Installation:
     @cached_property
     def components(self) -> Sequence[Component]:
         """Everything that must be healthy: each entry of the profile, and the end-to-end check."""
+        if self._original:
+            return self._original.components
         components: list[Component] = []
         for name in (*self.profile.entries, *self.profile.external_stores):
             workload_class = workload_class_for(self.profile, name)
-            components.append(workload_class(self, name))
+            components.append(workload_class(self.at(name), name))
         components.append(EndToEndHealth(self))
         return components
 
@@ -214,7 +241,9 @@ class Installation:
         if not services:
             raise ValueError(f"the profile names no Service in front of the {part}")
         name, ports = next(iter(services.items()))
-        return HttpClient(self.observer, f"http://{name}.{self.namespace}:{min(ports)}", name, self.run)
+        return HttpClient(
+            self.observer, f"http://{name}.{self.profile.namespace_of(part)}:{min(ports)}", name, self.run
+        )
 
     def pod_client(self, pod: Pod, part: str = "") -> PodClient:
         """Return a client for one pod of the application or the named workload, bypassing Ingress and proxies."""

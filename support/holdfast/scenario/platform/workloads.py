@@ -298,6 +298,7 @@ class Pod:
     trouble: str  # why it does not start or keeps crashing; empty if it runs
     last_end: str = ""  # how a container ended before its last restart; empty if none has
     ready_since: str = ""  # a Kubernetes timestamp; empty if it is not ready
+    namespace: str = ""
 
     def __str__(self) -> str:
         if self.ready:
@@ -324,6 +325,7 @@ def read_pod(body: Json) -> Pod:
         trouble=why_not_started(status),
         last_end=_last_termination(body),
         ready_since=str(ready_condition.get("lastTransitionTime", "")),
+        namespace=metadata.get("namespace", ""),
     )
 
 
@@ -417,11 +419,12 @@ class WorkloadReader:
     def pod_objects(self, word: str) -> list[Json]:
         """Return a workload's Pod API objects, including terminating ones. `word` is its name in the profile."""
         entry = self._profile.entry(word)
-        return list_owned_pods(self._cluster, self.namespace, entry) if entry.has_pods else []
+        return list_owned_pods(self._cluster, self._profile.namespace_of(word), entry) if entry.has_pods else []
 
     def pods(self, word: str) -> list[Pod]:
         """Return a workload's pods, including terminating ones. `word` is its name in the profile."""
-        return [self._read_pod(body) for body in self.pod_objects(word)]
+        namespace = self._profile.namespace_of(word)
+        return [replace(self._read_pod(body), namespace=namespace) for body in self.pod_objects(word)]
 
     def ready_pods(self, word: str) -> list[Pod]:
         """Return a workload's pods that are ready and not terminating. `word` is its name in the profile."""
@@ -432,7 +435,7 @@ class WorkloadReader:
 
         Raise NotFound if one is missing.
         """
-        return objects_of(self._cluster, self.namespace, self._profile.entry(word))
+        return objects_of(self._cluster, self._profile.namespace_of(word), self._profile.entry(word))
 
     def state(self, word: str) -> WorkloadState:
         """Read the replica counts, revision and pods of the workload that the profile calls `word`."""
@@ -456,7 +459,7 @@ class WorkloadReader:
             desired=desired,
             exact=exact,
             # Several objects have no common revision.
-            revision=self._current_revision(entry, objects[0]) if len(objects) == 1 else "",
+            revision=self._current_revision(word, objects[0]) if len(objects) == 1 else "",
             pods=self.pods(word),
             changed=max(_last_progress(body) for body in objects),
         )
@@ -483,11 +486,13 @@ class WorkloadReader:
             return pod
         return replace(pod, trouble=f"keeps restarting: {', '.join(unexplained)}")
 
-    def _current_revision(self, entry: WorkloadSection, workload: Json) -> str:
+    def _current_revision(self, word: str, workload: Json) -> str:
         """Return the hash of the workload's current pod template, or an empty string if it is unknown."""
+        entry = self._profile.entry(word)
         if entry.kind != "Deployment":
             return str(workload.get("status", {}).get("updateRevision", ""))
-        newest = max(replica_sets(self._cluster, self.namespace, entry), key=_revision_number, default=None)
+        namespace = self._profile.namespace_of(word)
+        newest = max(replica_sets(self._cluster, namespace, entry), key=_revision_number, default=None)
         if not newest:
             return ""
         return str(newest["metadata"]["labels"].get("pod-template-hash", ""))
