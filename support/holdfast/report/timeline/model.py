@@ -52,6 +52,15 @@ class DowntimeSpan:
 
 
 @dataclass(frozen=True, slots=True)
+class ChangeLane:
+    """The times at which a workload and its pods, or the nodes, have changed."""
+
+    title: str
+    starts: Sequence[float]  # something was created or updated, or became ready
+    stops: Sequence[float]  # something ended, or stopped being ready
+
+
+@dataclass(frozen=True, slots=True)
 class FaultTimeline:
     """The requests and events of one scenario. If no fault was injected, times count from the first request."""
 
@@ -60,6 +69,7 @@ class FaultTimeline:
     downtimes: Sequence[DowntimeSpan] = ()
     latency_limit_s: float | None = None
     notes: Sequence[str] = ()
+    change_lanes: Sequence[ChangeLane] = ()
 
     def caption(self) -> list[str]:
         """Return the lines to show below the drawing: what happened when, and then the notes."""

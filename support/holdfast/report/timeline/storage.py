@@ -10,7 +10,14 @@ from typing import Any
 
 from holdfast.report.attach import Attachment, attach, attach_svg, read_attached, show_paragraph
 from holdfast.report.redaction import redact_tree
-from holdfast.report.timeline.model import DowntimeSpan, FaultTimeline, RequestBucket, RequestLane, TimelineEvent
+from holdfast.report.timeline.model import (
+    ChangeLane,
+    DowntimeSpan,
+    FaultTimeline,
+    RequestBucket,
+    RequestLane,
+    TimelineEvent,
+)
 from holdfast.report.timeline.svg import draw_timeline
 
 PICTURE_ATTACHMENT = "Timeline"
@@ -45,6 +52,7 @@ def _parse_timeline(fields: Mapping[str, Any]) -> FaultTimeline:
         [DowntimeSpan(**span) for span in fields["downtimes"]],
         fields["latency_limit_s"],
         fields["notes"],
+        tuple(ChangeLane(**lane) for lane in fields.get("change_lanes", ())),
     )
 
 

@@ -13,7 +13,14 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field
 
 from holdfast.report.redaction import redact, replace_control_characters
-from holdfast.report.timeline.model import DowntimeSpan, FaultTimeline, RequestLane, TimelineEvent, format_offset
+from holdfast.report.timeline.model import (
+    ChangeLane,
+    DowntimeSpan,
+    FaultTimeline,
+    RequestLane,
+    TimelineEvent,
+    format_offset,
+)
 
 LIGHT_COLOURS = """--paper:#fff;--shade:#f4f5f7;--ink:#1f242b;--soft:#5b6470;--line:#d9dde2;--good:#1e7a46;
 --bad:#be2b20;--open:#8f5c00;--link:#1f5fa8;--served:#9bd4b2;--limit:#6b4fc8"""
@@ -30,12 +37,15 @@ TIMELINE_STYLE = """
 .timeline .takeover{color:var(--link)}.timeline .limit{color:var(--limit)}.timeline .other{color:var(--soft)}
 .timeline line.limit{stroke-width:2;stroke-dasharray:6 3}.timeline line.other{stroke-dasharray:2 3}
 .timeline line.takeover{stroke-width:2;stroke-dasharray:2 2}.timeline .span{stroke-width:2}
+.timeline .starts,.timeline .stops{stroke-width:3;vector-effect:non-scaling-stroke}
+.timeline .starts{stroke:var(--link)}.timeline .stops{stroke:var(--open)}
 """
 
 _ROW_PX = 16  # a line of text
 _BAR_PX = 18  # a bucket in which all requests had the same outcome
 _MIN_BAR_PX = 5  # so that one failure among thousands is visible
 _LATENCY_PX = 48
+_CHANGE_PX = 7
 _CHAR_PERCENT = 2.3  # the width of a character on a phone
 _CHAR_PX = 6.5
 _TITLE_CHARS = 48
@@ -98,6 +108,7 @@ def draw_timeline(timeline: FaultTimeline, *, standalone: bool = False) -> str:
         slowest = max(judged_lanes, key=lambda lane: max(bucket.slowest_s for bucket in lane.buckets))
         title = "Latency" if len(judged_lanes) == 1 else f"Latency ({endpoint_label(slowest.name)})"
         _draw_latency(canvas, slowest, title, timeline.latency_limit_s)
+    _draw_changes(canvas, timeline.change_lanes)
     canvas.bottom += 6
     for event, top in line_tops.items():
         if event.at <= canvas.end:
@@ -108,7 +119,8 @@ def draw_timeline(timeline: FaultTimeline, *, standalone: bool = False) -> str:
     if standalone:
         colours = f":root{{{LIGHT_COLOURS}}}@media(prefers-color-scheme:dark){{:root{{{DARK_COLOURS}}}}}"
         style = f"<style>{colours}{TIMELINE_STYLE}</style>"
-    summary = _escape(". ".join(["Timeline", *map(_lane_title, timeline.lanes)]))
+    titles = [*map(_lane_title, timeline.lanes), *(lane.title for lane in timeline.change_lanes)]
+    summary = _escape(". ".join(["Timeline", *titles]))
     return (
         f'<svg xmlns="http://www.w3.org/2000/svg" class="timeline" width="100%" height="{canvas.bottom:g}" role="img" '
         f'aria-label="{summary}">{style}{"".join(canvas.shapes)}{"".join(canvas.texts)}</svg>'
@@ -121,6 +133,8 @@ def _time_range(timeline: FaultTimeline) -> tuple[float, float]:
     for lane in timeline.lanes:
         times += [lane.buckets[0].start, lane.buckets[-1].start + lane.bucket_s]
     times += [span.end for span in timeline.downtimes]
+    for changes in timeline.change_lanes:
+        times += [*changes.starts, *changes.stops]
     start = min(times)
     furthest = start + _MAX_STRETCH * (max(times) - start)
     end = max([*times, *(event.at for event in timeline.events if event.at <= furthest)])
@@ -241,6 +255,21 @@ def _draw_latency(canvas: _Canvas, lane: RequestLane, title: str, limit_s: float
         canvas.horizontal(y_of(limit_s), "limit")
         canvas.text(100, y_of(limit_s) - 4, f"limit {_format_latency(limit_s)}", "limit", "end")
     canvas.bottom = floor
+
+
+def _draw_changes(canvas: _Canvas, lanes: Sequence[ChangeLane]) -> None:
+    """Draw a tick above a line for whatever has started, and below it for whatever has stopped."""
+    if not lanes:
+        return
+    canvas.bottom += _ROW_PX + 8
+    canvas.text(0, canvas.bottom, "Changes: starts above each line, stops below it", "scale")
+    for lane in lanes:
+        canvas.title(lane.title)
+        baseline = canvas.bottom + 6 + _CHANGE_PX
+        canvas.horizontal(baseline, "grid")
+        canvas.path("".join(f"M{canvas.x_of(at):g} {baseline:g}v{-_CHANGE_PX}" for at in lane.starts), "starts")
+        canvas.path("".join(f"M{canvas.x_of(at):g} {baseline:g}v{_CHANGE_PX}" for at in lane.stops), "stops")
+        canvas.bottom = baseline + _CHANGE_PX
 
 
 def _draw_axis(canvas: _Canvas) -> None:

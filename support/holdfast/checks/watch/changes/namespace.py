@@ -1,0 +1,176 @@
+"""Follows the workloads and pods of one namespace, and knows what is still under way in it.
+
+Kubernetes does not record which command has caused a change. So a workload or Job counts as related to the command if
+
+- the profile names it or its controller, or
+- it belongs to the same Helm release or Argo CD application as one that the profile names, or
+- it was created, edited or deleted while the command ran, and is not known to belong to another release.
+
+A Job that a schedule has started is never related.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
+from math import inf
+from typing import NamedTuple
+
+from holdfast.base.english import counted
+from holdfast.checks.watch.changes.differences import Change, ChangeKind, image_changes, pod_changes, workload_changes
+from holdfast.checks.watch.changes.states import Owner, PodState, WorkloadState
+
+_FORGET_AFTER_S = 120.0  # how long a deleted workload is remembered; longer than any quiet period
+_EDITS = (ChangeKind.WORKLOAD_CREATED, ChangeKind.WORKLOAD_UPDATED, ChangeKind.WORKLOAD_DELETED, ChangeKind.JOB_STARTED)
+_FLAPPING = (ChangeKind.POD_READY, ChangeKind.POD_NOT_READY, ChangeKind.POD_RESTARTED)
+
+
+class Unfinished(NamedTuple):
+    """Why a workload or Job has not settled."""
+
+    owner: Owner
+    reason: str
+    is_stuck: bool = False
+
+
+@dataclass(slots=True)
+class _Tracked:
+    """One owner of pods: how it is now, how it was before the command, and when it has changed."""
+
+    owner: Owner
+    workload: WorkloadState | None = None  # None once it is deleted, and for kinds that holdfast does not read
+    last_known: WorkloadState | None = None
+    pods: Mapping[str, PodState] = field(default_factory=dict)  # by uid
+    pod_images: Mapping[str, str] = field(default_factory=dict)
+    workload_before: WorkloadState | None = None
+    broken_before: int = 0
+    terminating_before: Collection[str] = ()  # uids
+    first_edited_after: float = inf  # the time of the last poll that did not show the edit
+    last_active_at: float = -inf
+
+    @property
+    def was_edited(self) -> bool:
+        return self.first_edited_after < inf
+
+    def update(self, workload: WorkloadState | None, pods: Mapping[str, PodState]) -> list[Change]:
+        """Store the latest state, and return how it differs from the previous one."""
+        changes = list(workload_changes(self.owner, self.workload, workload))
+        self.last_known = workload or self.last_known
+        for uid in {**self.pods, **pods}:
+            old, new = self.pods.get(uid), pods.get(uid)
+            # Without a pod template to compare, as under an operator, the pods show a new image.
+            if self.last_known is None and new and (old is None or old.images != new.images):
+                changes += image_changes(self.owner, self.pod_images, new.images)
+                self.pod_images = new.images
+            changes += pod_changes(old, new)
+        self.workload, self.pods = workload, pods
+        return changes
+
+    def remember_as_baseline(self) -> None:
+        """Remember what is wrong already, so that nobody waits for it."""
+        serving = [pod for pod in self.pods.values() if pod.should_be_ready]
+        broken_pods = sum(not pod.is_ready or pod.is_crash_looping for pod in serving)
+        self.broken_before = max(broken_pods, self.workload.unavailable if self.workload else 0)
+        self.terminating_before = {uid for uid, pod in self.pods.items() if pod.is_terminating}
+        self.workload_before = self.workload
+
+    def unfinished(self) -> Unfinished | None:
+        """Return what is still under way, or None if nothing is."""
+        workload, before = self.workload, self.workload_before
+        blocked = [pod for pod in self.pods.values() if pod.why_not_started and not pod.is_terminating]
+        cause = f" (pod {blocked[0].name} {blocked[0].why_not_started})" if blocked else ""
+        if workload and workload.progress.remaining:
+            # A rollout that began before the command counts only if it has moved since.
+            has_moved = before is None or (before.desired, before.updated) != (workload.desired, workload.updated)
+            was_stuck = before is not None and before.progress.is_stuck
+            if self.was_edited or (has_moved and not was_stuck):
+                return Unfinished(self.owner, workload.progress.remaining + cause, workload.progress.is_stuck)
+
+        not_ready = sum(pod.should_be_ready and not pod.is_ready for pod in self.pods.values())
+        unavailable = max(not_ready, workload.unavailable if workload else 0)
+        if unavailable > (0 if self.was_edited else self.broken_before):
+            return Unfinished(self.owner, f"{counted(unavailable, 'pod')} not available{cause}")
+        for uid, pod in self.pods.items():
+            if pod.is_terminating and not pod.is_finished and uid not in self.terminating_before:
+                return Unfinished(self.owner, f"pod {pod.name} is still terminating")
+        return None
+
+
+class NamespaceTracker:
+    """The workloads and pods of one namespace over time. It does no I/O."""
+
+    def __init__(self, in_profile: Collection[Owner]) -> None:
+        self.polled_at = -inf
+        self._names_in_profile = {owner.name for owner in in_profile}
+        self._own_releases: set[str] = set()
+        self._tracked: dict[Owner, _Tracked] = {}
+
+    def update(
+        self, at: float, workloads: Mapping[Owner, WorkloadState], pods: Mapping[str, PodState]
+    ) -> Sequence[tuple[Owner, Change]]:
+        """Take in a poll that began at `at`, and return the changes since the previous one. `pods` are by uid."""
+        self._forget_deleted(at)
+        pods_by_owner: dict[Owner, dict[str, PodState]] = {}
+        for uid, pod in pods.items():
+            pods_by_owner.setdefault(pod.owner, {})[uid] = pod
+
+        found = []
+        for owner in dict.fromkeys([*self._tracked, *workloads, *pods_by_owner]):
+            tracked = self._tracked.setdefault(owner, _Tracked(owner))
+            changes = tracked.update(workloads.get(owner), pods_by_owner.get(owner, {}))
+            if tracked.workload and self._is_in_profile(tracked):
+                self._own_releases |= tracked.workload.releases
+            if self.polled_at == -inf:
+                continue  # there is nothing to compare the first poll with
+            for change in changes:
+                found.append((owner, change))
+                if change.kind in _EDITS:
+                    tracked.first_edited_after = min(tracked.first_edited_after, self.polled_at)
+                if change.kind not in _FLAPPING or tracked.was_edited or not tracked.broken_before:
+                    tracked.last_active_at = at
+        self.polled_at = at
+        return found
+
+    def remember_as_baseline(self) -> None:
+        """Treat the latest poll as the state before the command."""
+        for tracked in self._tracked.values():
+            tracked.remember_as_baseline()
+
+    def is_related(self, owner: Owner, edited_until: float) -> bool:
+        """Return whether the command may have changed this owner. An edit after `edited_until` is not the command's."""
+        tracked = self._tracked[owner]
+        workload = tracked.last_known
+        if workload and workload.is_scheduled_job:
+            return False
+        if self._is_in_profile(tracked):
+            return True
+        if workload and workload.releases and self._own_releases:
+            return not workload.releases.isdisjoint(self._own_releases)
+        return tracked.first_edited_after < edited_until
+
+    def unfinished(self, edited_until: float) -> Iterator[Unfinished]:
+        """Yield what is still under way in the related workloads and Jobs."""
+        for owner, tracked in self._tracked.items():
+            if self.is_related(owner, edited_until) and (unfinished := tracked.unfinished()):
+                yield unfinished
+
+    def unrelated_rollouts(self, edited_until: float) -> Iterator[Owner]:
+        """Yield the unrelated workloads that were edited meanwhile, and have not settled."""
+        for owner, tracked in self._tracked.items():
+            is_rolling_out = owner.kind != "Job" and tracked.was_edited and tracked.unfinished()
+            if is_rolling_out and not self.is_related(owner, edited_until):
+                yield owner
+
+    def last_active_at(self, edited_until: float) -> float:
+        """Return when a related workload or its pods last changed."""
+        related = [tracked for owner, tracked in self._tracked.items() if self.is_related(owner, edited_until)]
+        return max((tracked.last_active_at for tracked in related), default=-inf)
+
+    def _is_in_profile(self, tracked: _Tracked) -> bool:
+        controller_name = tracked.last_known.controller_name if tracked.last_known else ""
+        return tracked.owner.name in self._names_in_profile or controller_name in self._names_in_profile
+
+    def _forget_deleted(self, now: float) -> None:
+        for owner, tracked in list(self._tracked.items()):
+            if not tracked.workload and not tracked.pods and now - tracked.last_active_at > _FORGET_AFTER_S:
+                del self._tracked[owner]
