@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from holdfast.base.expect import expect
-from holdfast.checks import dependencies, full_recovery, maintenance, nodes, served
+from holdfast.checks import dependencies, full_recovery, maintenance, nodes, rolling_drain, served
 from holdfast.checks.web import read_back
 from holdfast.checks.workloads import hung_pod
 from holdfast.failover import failover, isolated_member, ledger, split_brain
@@ -71,6 +71,12 @@ def cut_off_leader_stops(context: BehaveContext, store: str, limit: Duration) ->
 def machine_is_empty(context: BehaveContext, limit: Duration) -> None:
     """Every pod of the system has left the node, so nothing blocks its maintenance."""
     maintenance.assert_node_drained(context.world, limit)
+
+
+@then("customers are served throughout, except for up to {limit:Duration} when a primary moves")
+def customers_are_served_throughout(context: BehaveContext, limit: Duration) -> None:
+    """No request fails while the nodes are drained in turn, but the drain of a primary's node may cost `limit`."""
+    rolling_drain.assert_served_throughout(context.world, limit)
 
 
 @then("there was never more than one {role:Role}")

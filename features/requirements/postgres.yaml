@@ -139,6 +139,15 @@ requirements:
     connected to it; writes are read back as in PG-104
   limit: 45 s; none lost
   harm: disruptive
+- id: PG-118
+  capability: Outages
+  title: The database keeps accepting writes while its pods cannot reach the Kubernetes API.
+  priority: P1
+  evidence: >-
+    packets between all members and the API are dropped for 60 s, and Patroni's leader lease is not renewed meanwhile;
+    writes continue until 20 s later, and are read back as in PG-104
+  limit: 5 s of downtime; none lost
+  harm: disruptive
 - id: PG-114
   capability: Outages
   title: The primary's node can be drained for maintenance, and writes resume within 30 seconds.

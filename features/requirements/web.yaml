@@ -123,6 +123,16 @@ requirements:
   evidence: a node that runs one of the website's pods is cordoned, and pods are evicted
   limit: 0 failed of at least 3000; empty in 5 min
   harm: disruptive
+- id: WB-117
+  capability: Not interrupted
+  title: Customers are served while each worker node is drained in turn, as in a cluster upgrade.
+  source: general
+  priority: P0
+  evidence: >-
+    each worker node with a pod of the profile is cordoned and emptied; it is uncordoned once requests succeed without
+    it, and the next follows when everything is healthy
+  limit: 0 failed, or 30 s of downtime if the node ran a store's primary; each node empty in 5 min
+  harm: disruptive
 - id: WB-114
   capability: Not interrupted
   title: Customers are served again within 60 seconds after an availability zone fails.

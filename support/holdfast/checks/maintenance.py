@@ -83,7 +83,7 @@ def avoid_drained_observers(world: World, hits: Iterable[Hit]) -> None:
     if observer := world.suite.observer.cached_value:
         observer.avoided = ()
     with contextlib.suppress(Exception):  # the scenario's steps meet the same trouble, and report it
-        drains = [hit for hit in hits if hit.means is means.DRAIN]
+        drains = [hit for hit in hits if hit.means is means.DRAIN and hit.whom is not Whom.WORKER_NODES]
         if drains and not why_no_drain(system.cluster, system.profile):
             system.observer.avoided = [_node_to_drain(system, hit) for hit in drains]
 
@@ -119,7 +119,7 @@ def drain_primary_node(world: World, noun: str) -> Incident:
     _skip_unless_drain_allowed(world)
     incident = prepare_failover(world, noun)
     incident.missing = "missing after the maintenance"
-    return _drain_node(incident, incident.leader.node)
+    return drain_node(incident, incident.leader.node)
 
 
 def drain_member_node(world: World, noun: str) -> Incident:
@@ -127,7 +127,7 @@ def drain_member_node(world: World, noun: str) -> Incident:
     _skip_unless_drain_allowed(world)
     incident = prepare_store_incident(world, noun)
     incident.missing = "missing after the maintenance"
-    return _drain_node(incident, find_any_store(world.installation, noun).member_to_lose().node)
+    return drain_node(incident, find_any_store(world.installation, noun).member_to_lose().node)
 
 
 def drain_website_node(world: World) -> Incident:
@@ -142,7 +142,7 @@ def drain_website_node(world: World) -> Incident:
     for name in system.website_workloads:
         causes.extend(budgets.find_drain_risks(system, name, node))
     causes += [f"{name} was on {node}" for name in only_there if name not in system.website_workloads]
-    return _drain_node(failure_domains.LostFailureDomain(world, world.traffic, None, causes=causes), node)
+    return drain_node(failure_domains.LostFailureDomain(world, world.traffic, None, causes=causes), node)
 
 
 def _skip_unless_drain_allowed(world: World) -> None:
@@ -150,7 +150,7 @@ def _skip_unless_drain_allowed(world: World) -> None:
         raise Skipped(reason)
 
 
-def _drain_node(incident: Incident, node: str) -> Incident:
+def drain_node(incident: Incident, node: str) -> Incident:
     """Drain the node, and wait until it is empty or the drain is blocked.
 
     The wait is needed because an eviction, and the outage that it causes, may come late.

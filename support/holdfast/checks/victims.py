@@ -8,7 +8,7 @@ from itertools import chain
 
 from holdfast.base.english import the
 from holdfast.base.errors import Unknown
-from holdfast.checks import cold_start, dependencies, failure_domains, maintenance, nodes, silence
+from holdfast.checks import cold_start, dependencies, failure_domains, maintenance, nodes, rolling_drain, silence
 from holdfast.checks.autoscaler import manual_scaling
 from holdfast.checks.autoscaler.autoscaler import autoscaled_workload
 from holdfast.checks.autoscaler.manual_scaling import WrongSize
@@ -51,6 +51,7 @@ def generic_victims(workloads: Iterable[str], nouns: Iterable[str] = (DATABASE, 
     victims.extend(_all_pods_victim(name, name, name) for name in names)
     victims.extend(_disk_victim(name) for name in names)
     victims.extend(maintenance.victims(nouns))
+    victims.append(rolling_drain.VICTIM)
     victims.extend(_WEBSITE)  # last, so that it overrides a workload that is also called "website"
     return victims
 

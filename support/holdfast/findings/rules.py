@@ -53,7 +53,7 @@ SINGLE_REPLICA = Rule(
     "single-replica",
     summary="a workload has one pod",
     fix="Set `replicas` to 2 or more, also in the profile.",
-    explains=("WB-102", "WB-103", "WB-105", "WB-106", "WB-113", "WB-114", "PG-103", "PG-108", "RD-103"),
+    explains=("WB-102", "WB-103", "WB-105", "WB-106", "WB-113", "WB-114", "WB-117", "PG-103", "PG-108", "RD-103"),
     fix_adds_pods=True,
 )
 SINGLE_PROXY = Rule(
@@ -459,7 +459,7 @@ BUDGET_BLOCKS_DRAIN = Rule(
     "budget-blocks-drain",
     summary="a PodDisruptionBudget allows no eviction",
     fix="Give the PodDisruptionBudget `maxUnavailable: 1`.",
-    explains=("WB-108", "WB-113", "PG-114", "RD-111"),
+    explains=("WB-108", "WB-113", "WB-117", "PG-114", "RD-111"),
     fix_keeps_pods=True,
 )
 BUDGET_ALLOWS_ALL = Rule(

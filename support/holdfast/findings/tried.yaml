@@ -12,7 +12,7 @@
 - recipes: [postgres-unbounded-slot, session-commit]
   installations: [single postgres]
   test: acceptance/test_c_fixes.py::test_the_printed_fix_turns_it_green
-- recipes: [postgres-writes-reach-replicas, postgres-async-replicas]
+- recipes: [postgres-writes-reach-replicas, postgres-async-replicas, patroni-no-failsafe]
   installations: [postgres with patroni]
   test: acceptance/test_c_fixes.py::test_the_printed_fix_turns_it_green
 - recipes: [redis-no-aof-lasting]

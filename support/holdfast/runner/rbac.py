@@ -20,6 +20,7 @@ from holdfast.kube import Cluster
 from holdfast.kube.rbac import Permission, find_missing_permissions, is_cluster_admin
 from holdfast.observer.install import NAMESPACE
 from holdfast.profiles import Profile
+from holdfast.profiles.stores import DATABASE
 from holdfast.runner import rbac_manifest
 from holdfast.runner.feature_targets import runs_for
 
@@ -220,6 +221,8 @@ def _opt_in_scopes(profile: Profile) -> dict[str, str | None]:
             scopes |= {"pull_secret": None, "own_pull_secret": NAMESPACE}
     if profile.allow.node_agent:
         scopes["agent"] = NAMESPACE
+        if any(store.failover for store in profile.section(DATABASE).values()):
+            scopes["api_addresses"] = None
     if profile.allow.cordons and not (profile.lacks.evict or profile.lacks.destructive):
         scopes["nodes"] = None
         if profile.allow.drain:

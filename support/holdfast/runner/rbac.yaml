@@ -12,6 +12,7 @@
 # Cluster-wide scopes that only read:
 #   cluster                       always
 #   web_anywhere                  if the profile has a website
+#   api_addresses                 with allow.node_agent, if the profile has a database with failover
 # Cluster-wide scopes that can change something, and therefore need an opt-in:
 #   nodes                         allow.cordon
 #   all_pods                      allow.drain
@@ -107,6 +108,8 @@ drains:  # printed with `faults`, as is the account of the Job that uncordons. W
 node_agent:  # printed with `faults`, and the namespace then admits privileged pods. Without it, only its faults are skipped
   agent:
     get create: [pods/exec]
+  api_addresses:  # to cut a database off from the API
+    get: ["services@kubernetes", "endpointslices@kubernetes"]
 
 fences:  # scenarios tagged @needs.network_policies: probe pods in a temporary namespace with a generated name
   namespaces:

@@ -26,6 +26,7 @@ _OF_WEBSITE: Mapping[tuple[Means, Whom], PromiseIds] = {
     (means.DROP, Whom.NODE_OF_WEBSITE): ("WB-106",),
     (means.EVICT, Whom.TWO): ("WB-108",),
     (means.DRAIN, Whom.NODE_OF_WEBSITE): ("WB-113",),
+    (means.DRAIN, Whom.WORKER_NODES): ("WB-117",),
     (means.DROP, Whom.ZONE_OF_WEBSITE): ("WB-114",),
 }
 _LOST_PRIMARY = ("PG-102", "RD-102", "DB-102", "QU-102")

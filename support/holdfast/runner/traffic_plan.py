@@ -53,6 +53,7 @@ STEPS = {
     "customers_go_on": (Role.UNKNOWN, ""),
     "data_has_been_saved": (Role.UNKNOWN, ""),
     "customers_are_back": (Role.DOWNTIME, CUSTOMERS),
+    "customers_are_served_throughout": (Role.DOWNTIME, CUSTOMERS),
     "customers_are_back_after": (Role.DOWNTIME, CUSTOMERS),
     "store_accepts_data_again": (Role.DOWNTIME, _ITS_STORE),
     "messages_are_accepted_again": (Role.DOWNTIME, _ITS_STORE),

@@ -33,6 +33,8 @@ CASES = [
     ("WB-S-08.notes", ["--tags", "@WB-113"], ["single-replica"]),
     ("PG-S-01", ["--tags", "@PG-101"], ["postgres-writes-reach-replicas"]),
     ("patroni", ["--tags", "@PG-104 and @smoke"], ["postgres-async-replicas"]),
+    ("patroni", ["--tags", "@PG-118"], ["patroni-no-failsafe"]),
+    ("WB-S-117", ["--tags", "@WB-117"], ["single-replica"]),
     ("sentinel", ["--tags", "@RD-110"], ["redis-writes-without-replica"]),
 ]
 SETUPS = ("single", "notes", "patroni", "sentinel")

@@ -4,9 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import replace
+from math import inf
 
 from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.checks.maintenance import Drain
+from holdfast.checks.rolling_drain import DrainResult, RollingDrain
+from holdfast.checks.workloads.fault_window import FaultWindow
 from holdfast.failover.isolated_member import MemberWriter
 from holdfast.faults.drain import NodeDrained
 from holdfast.faults.node_agent.fault import JobSettings
@@ -37,6 +40,16 @@ def drain(staying: dict[tuple[str, str], ApiError | None], ago: float = 20.0, to
     return Drain(fault, at)
 
 
+def drained(node: str, down_s: float = 0.0, **facts) -> DrainResult:
+    """Return the result of one drain in a series, in which requests failed for `down_s` seconds."""
+    endpoint = happened(Incident(NO_WORLD, customers(attempts(SALES, down_s)), None)).measure_endpoint(SALES, inf)
+    return DrainResult(node, [endpoint], FaultWindow(300, 30.0, 0.0, 30), **facts)
+
+
+def upgrade(*results: DrainResult) -> RollingDrain:
+    return happened(RollingDrain(NO_WORLD, customers(attempts(SALES)), None, results=list(results)))
+
+
 def cut_off(confirming: float) -> PostgresFailover:
     """Return a partition in which the isolated primary acknowledged writes for another `confirming` seconds."""
     return failover(attempts(DIRECT), beside=attempts(MINORITY, 90.0, IN_EFFECT + confirming))
@@ -52,6 +65,10 @@ def waited(seconds: float, found: Sequence[Attempt] = (), patience: float = 20.0
 
 CONTROLS: dict[str, Control] = {
     "emptied machine": Control(THING, lambda: drain({}), lambda: drain({("shop", "site-0"): BUDGET})),
+    "cluster upgrade": thing(
+        upgrade(drained("two", 5.0, moved_stores=["orders"]), drained("three")),
+        upgrade(drained("two", 5.0), drained("three")),
+    ),
     "leader that is cut off": thing(cut_off(20.0), cut_off(50.0), BESIDE),
     "wait for an answer": thing(waited(3.0), waited(11.0)),
 }

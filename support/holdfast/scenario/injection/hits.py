@@ -50,6 +50,7 @@ class Whom(Enum):
     NODE_OF_MEMBER = "the node of one member"
     NODE_OF_WEBSITE = "a node of the website"
     ZONE_OF_WEBSITE = "a zone of the website"
+    WORKER_NODES = "each worker node in turn"
     ALL_NODES = "all nodes"
     OTHER = "no pod"  # `Hit.target` says what
 
@@ -61,6 +62,7 @@ NODE_TARGETS = (
     Whom.NODE_OF_MEMBER,
     Whom.NODE_OF_WEBSITE,
     Whom.ZONE_OF_WEBSITE,
+    Whom.WORKER_NODES,
     Whom.ALL_NODES,
 )
 # The most pods that a single fault may hit. For any other member it is 1.

@@ -20,6 +20,7 @@ from holdfast.scenario.injection.injector import injector
 from holdfast.scenario.injection.victim import Victim, incident_action, stored_action
 from holdfast.scenario.platform.workloads import Workload
 from holdfast.scenario.world import World
+from holdfast.stores.postgres.api_outage import cut_off_from_api
 from holdfast.stores.postgres.cluster import postgres_of
 from holdfast.stores.postgres.divergence import DatabaseDiverged
 from holdfast.stores.postgres.failover import PostgresFailover
@@ -99,8 +100,10 @@ _MANAGER_FROZEN = incident_action(freeze_failover_manager).hitting(
 )
 _DIVERGED = stored_action(write_to_former_primary).hitting(Hit(means.WRITE, Whom.FORMER, store(DATABASE)))
 _PARTITIONED = incident_action(partition_application).hitting(Hit(means.PARTITION, Whom.ALL, hits.application))
+_WITHOUT_API = incident_action(cut_off_from_api).hitting(Hit(means.DROP, Whom.ALL, store(DATABASE)))
 VICTIMS = [
     Victim("the watchdog of the leading database", troubles={"freezes": _MANAGER_FROZEN}),
     Victim("the former leader", {"stores something that no customer is told about": _DIVERGED}),
     Victim("the application", troubles={"is cut off from the database": _PARTITIONED}),
+    Victim("every database", troubles={"loses access to the Kubernetes API": _WITHOUT_API}),
 ]

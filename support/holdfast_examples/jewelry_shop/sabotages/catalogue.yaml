@@ -593,6 +593,14 @@
   origin: "default of most installations"
   profile: support/holdfast_examples/jewelry_shop/profiles/shop-database-at-risk.yaml
   steps: [{database_config: {synchronous_mode: false}}]
+- id: PG-S-15
+  kind: live
+  change: "database cluster configuration failsafe_mode=false: the primary steps down without the Kubernetes API"
+  must_fail: [PG-118]
+  named_cause: "failsafe_mode is off"
+  origin: "default of most installations"
+  profile: support/holdfast_examples/jewelry_shop/profiles/shop-database-without-api.yaml
+  steps: [{database_config: {failsafe_mode: false}}]
 - id: PG-S-06
   kind: live
   change: "database cluster configuration wal_sender_timeout=0, wal_receiver_timeout=0: commits wait for a dead replica"

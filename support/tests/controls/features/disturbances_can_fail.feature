@@ -29,3 +29,12 @@ Feature: Every sentence about drains, partitions and silence can fail
       | state  |
       | well   |
       | broken |
+
+  Scenario Outline: The cluster upgrade
+    Given a shop whose "cluster upgrade" is "<state>"
+    Then customers are served throughout, except for up to 30 seconds when a primary moves
+
+    Examples:
+      | state  |
+      | well   |
+      | broken |

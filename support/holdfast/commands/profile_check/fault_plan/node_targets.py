@@ -6,7 +6,7 @@ from collections.abc import Mapping, Sequence
 from functools import cached_property
 
 from holdfast.base.errors import Unknown
-from holdfast.checks import failure_domains
+from holdfast.checks import failure_domains, rolling_drain
 from holdfast.commands.profile_check.fault_plan import neighbours
 from holdfast.commands.profile_check.fault_plan.targets import Targets, alternatives_suffix
 from holdfast.faults import means
@@ -35,6 +35,8 @@ class NodeTargets:
             return f"all pods on all nodes, the control plane too: {join_names(names)}"
         preposition = "in" if hit.whom is Whom.ZONE_OF_WEBSITE else "on"
         description = f"{self._pod_scope(hit)} {preposition} {hit.whom.value}"
+        if hit.whom is Whom.WORKER_NODES:
+            return f"{description}: {join_names(names) or 'there is none'}"
         if (current := self._current_target(hit)) in names:
             alternatives = join_names([name for name in names if name != current])
             return f"{description}, now {current}{alternatives_suffix(alternatives)}"
@@ -91,6 +93,8 @@ class NodeTargets:
 
         This reflects where the pods run now. Replaced pods may later move elsewhere.
         """
+        if hit.whom is Whom.WORKER_NODES:
+            return {name: [name] for name in rolling_drain.nodes_to_drain(self._system)}
         hosting: set[str] = set()
         for name in hit.entries:
             hosting.update(pod.node for pod in self._targets.pods(name))

@@ -22,6 +22,14 @@
   origin: general
   profile: support/holdfast_examples/setups/notes/profile-alone.yaml
   steps: [{scale: {namespace: notes, name: notes, size: 1}}]
+- id: WB-S-117
+  kind: live
+  change: "Deployment notes with a single replica, during a cluster upgrade"
+  must_fail: [WB-117]
+  named_cause: "there is only one replica"
+  origin: general
+  profile: support/holdfast_examples/setups/notes/profile-alone.yaml
+  steps: [{scale: {namespace: notes, name: notes, size: 1}}]
 - id: WB-S-09
   kind: live
   change: "Ingress notes: an expired certificate for a different host name"

@@ -26,14 +26,19 @@ _SYNCHRONOUS = "Set Patroni's `synchronous_mode`: a commit then waits for one re
 _SHORTER_FAILOVER = (
     "Set Patroni's `ttl` to 20 and `loop_wait` to 2. A primary then steps down when it cannot reach the DCS for 8 s."
 )
+_FAILSAFE = (
+    "Set Patroni's `failsafe_mode` (Patroni 3.0 or later). Without the Kubernetes API, the primary then keeps its role "
+    "as long as it reaches the REST API of every other member."
+)
 # 20 is the smallest ttl that Patroni accepts, and loop_wait + 2 x retry_timeout must not exceed it.
 _FAST_TIMEOUTS = {"ttl": 20, "loop_wait": 2, "retry_timeout": 8}
 
 
 def check_configuration(size: int, config: Mapping[str, Any]) -> Iterator[Finding]:
-    """Yield the findings in Patroni's dynamic configuration."""
+    """Yield the findings in Patroni's dynamic configuration, which is kept in Kubernetes."""
     if config.get("pause"):
         yield rules.PAUSED_FINDING
+    yield from rules.detect_missing_failsafe(config)
     if size <= 1:
         return
     settings = failover_settings(config, ClientTimeouts())
@@ -64,6 +69,7 @@ def fixes_for(workload: DeclaredWorkload, server: Json, scope: str, role: Mappin
         rules.ASYNCHRONOUS: fixes.make_synchronous,
         rules.WRITES_REACH_REPLICAS: fixes.select_only_primary,
         general.SLOW_FAILOVER: fixes.shorten_failover,
+        rules.NO_FAILSAFE: fixes.enable_failsafe,
         general.PAUSED: fixes.resume,
     }
 
@@ -79,6 +85,9 @@ class _Fixes:
 
     def make_synchronous(self, _: Finding) -> list[Change]:
         return [self._set_options(rules.ASYNCHRONOUS, _SYNCHRONOUS, {"synchronous_mode": True})]
+
+    def enable_failsafe(self, _: Finding) -> list[Change]:
+        return [self._set_options(rules.NO_FAILSAFE, _FAILSAFE, {"failsafe_mode": True})]
 
     def shorten_failover(self, _: Finding) -> list[Change]:
         return [self._set_options(general.SLOW_FAILOVER, _SHORTER_FAILOVER, _FAST_TIMEOUTS)]
