@@ -57,6 +57,7 @@ WRITE = Means("exec (rows in holdfast's table)", ("database-diverged",))
 # Networks
 DROP = Means("node agent (nftables)", ("packets-dropped",), NODE_AGENT)
 DELAY = Means("node agent (netem)", ("packets-delayed",), NODE_AGENT)
+DEPENDENCY = Means("node agent (nftables, only calls to the dependency)", ("dependency-disturbed",), NODE_AGENT)
 PARTITION = Means(
     DROP.mechanism, (*DROP.kinds, "parts-cut-off"), NODE_AGENT, otherwise="API (NetworkPolicy), exec in the database"
 )

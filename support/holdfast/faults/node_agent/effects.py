@@ -50,7 +50,7 @@ def probed_ports(pod: Json, probes: Sequence[str] = _PROBES) -> list[int]:
     return sorted(ports - {0})
 
 
-def _network_plan(pod: Json, witnesses: Sequence[Witness]) -> Json:
+def network_plan(pod: Json, witnesses: Sequence[Witness]) -> Json:
     """Return what the node agent needs to find a pod's network and to prove a fault. Raise Skipped for hostNetwork."""
     if pod["spec"].get("hostNetwork"):
         raise Skipped(f"{pod['metadata']['name']} uses hostNetwork, and the node agent never changes a node's network")
@@ -91,7 +91,7 @@ class PodsCutOff(AgentFault):
             bidirectional_rules(0, addresses=kubelet_addresses, own_ports=probed_ports(pod)) if self.probed else []
         )
         partition = {"rules": [*allow_probes, *self.rules], "services": services_at(cluster, self.namespace, blocked)}
-        return _network_plan(pod, self.witnesses) | partition
+        return network_plan(pod, self.witnesses) | partition
 
 
 @dataclass
@@ -109,7 +109,7 @@ class PacketsDelayed(AgentFault):
     def plan_of(self, cluster: Cluster, pod: Json) -> Json:
         """Return the node agent's parameters for delaying this pod's packets."""
         del cluster
-        return _network_plan(pod, DEFAULT_WITNESSES) | {"late": self.delay_s}
+        return network_plan(pod, DEFAULT_WITNESSES) | {"late": self.delay_s}
 
 
 @dataclass

@@ -140,13 +140,17 @@ class AgentFault(ABC):
         with contextlib.suppress(ApiError, Refusal):  # the scenario's own revert tries again
             self.revert(cluster)
 
+    def request_proofs(self, cluster: Cluster) -> list[Json]:
+        """Ask every agent for evidence of the fault. Each response has `proofs` and `doubts`, both by pod."""
+        return _parallel_map(lambda job: job.send_request(cluster, "proof"), self._jobs.values())
+
     def verify_injected(self, cluster: Cluster, within: float) -> str:
         """Wait until the agents report evidence of the fault in every pod, and return that evidence."""
         proofs: dict[str, str] = {}
         why_unproved: dict[str, str] = {}
 
         def list_unproved_pods(_: Deadline) -> list[str]:
-            for response in _parallel_map(lambda job: job.send_request(cluster, "proof"), self._jobs.values()):
+            for response in self.request_proofs(cluster):
                 proofs.update({pod: proof for pod, proof in response["proofs"].items() if proof})
                 why_unproved.update(
                     {pod: f": {reason}" for pod, reason in response.get("doubts", {}).items() if reason}

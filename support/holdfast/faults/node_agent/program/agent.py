@@ -114,11 +114,12 @@ def run(plan: Mapping[str, Any]) -> None:
     After a container restart, only remove what the kernel has left: a netem qdisc, or an nftables table before Linux
     5.12.
     """
-    from holdfast.faults.node_agent.program import container, kernel, network  # here: `ask` must start quickly
+    from holdfast.faults.node_agent.program import calls, container, kernel, network  # here: `ask` must start quickly
 
     kinds: Mapping[str, Callable[[str, Mapping[str, Any]], Effect]] = {
         "drop": network.PacketDropEffect,
         "delay": network.PacketDelayEffect,
+        "dependency": calls.DependencyEffect,
         "freeze": container.ContainerFreeze,
         "fill": container.VolumeFill,
     }

@@ -151,8 +151,8 @@ class Netlink:
 
     def request(self, *messages: bytes) -> list[bytes]:
         """Send netlink messages and return the bodies of the responses. Raise OSError if the kernel rejects one."""
-        self._socket.send(b"".join(messages))
-        responses = list(self._receive_queued())  # the kernel has queued them all by the time that `send` returns
+        self.send(*messages)
+        responses = list(self.receive_queued())  # the kernel has queued them all by the time that `send` returns
         for kind, body in responses:
             if kind == _ERROR:
                 code = -struct.unpack_from("i", body)[0]
@@ -160,7 +160,11 @@ class Netlink:
                     raise OSError(code, os.strerror(code))
         return [body for kind, body in responses if kind not in (_ERROR, _DONE)]
 
-    def _receive_queued(self) -> Iterator[tuple[int, bytes]]:
+    def send(self, *messages: bytes) -> None:
+        """Send netlink messages, and leave any responses in the socket."""
+        self._socket.send(b"".join(messages))
+
+    def receive_queued(self) -> Iterator[tuple[int, bytes]]:
         """Yield the type and body of each queued netlink message, without blocking."""
         with contextlib.suppress(BlockingIOError):
             while raw := self._socket.recv(1 << 16):

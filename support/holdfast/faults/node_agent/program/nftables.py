@@ -1,4 +1,4 @@
-"""Builds an nftables table that drops packets. It uses netlink, because the image has no `nft`.
+"""Builds an nftables table that drops or queues packets. It uses netlink, because the image has no `nft`.
 
 The table belongs to its socket (Linux 5.12), so the kernel removes it when this process ends, also by SIGKILL.
 """
@@ -10,7 +10,7 @@ import errno
 import ipaddress
 import socket
 import struct
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from itertools import product
 from typing import Any
 
@@ -32,7 +32,8 @@ from holdfast.faults.node_agent.program.kernel import (
 # - own_ports, other_ports: the local and the remote TCP and UDP ports; all if absent.
 Rule = Mapping[str, Any]
 
-DROPPED, SEEN = "dropped", "seen"  # the chains that have packet counters
+DROPPED, SEEN, CALLS = "dropped", "seen", "calls"  # the chains that have packet counters
+_ANSWERS = "answers"
 _NETFILTER, _NFTABLES, _INET = 12, 10, 1
 _BEGIN, _END = 16, 17
 _NEWTABLE, _GETTABLE, _DELTABLE, _NEWCHAIN, _NEWRULE, _GETRULE = 0, 1, 2, 3, 6, 7
@@ -43,7 +44,9 @@ _DEVICE = {"in": 4, "out": 5}  # these and the next two are keys of the `meta` e
 _NFPROTO, _L4PROTO = 15, 16
 _NETWORK, _TRANSPORT = 1, 2
 _DROP, _ACCEPT, _GOTO = 0, 1, -4
-_EQUAL, _LESS = 0, 2
+_EQUAL, _NOT_EQUAL, _LESS = 0, 1, 2
+_TCP_FLAGS_OFFSET = 13
+_SYN, _PUSH = 0x02, 0x08  # the flags of a new connection, and of the last packet of each write
 _LOOPBACK = struct.pack("I", 1)
 _RANDOM_RANGE = 10_000
 
@@ -67,6 +70,10 @@ class Table:
         content.extend(self._rule_message(direction, is_icmpv6, _verdict(_ACCEPT)) for direction in _HOOKS)
         for rule in rules:
             content.extend(self._expand_rule(rule))
+        self._create_with(content)
+
+    def _create_with(self, content: Sequence[bytes]) -> None:
+        """Create the table with these chains and rules, owned by this object's socket if the kernel can do that."""
         try:
             self._commit(_message(_NEWTABLE, CREATE, self._name, attribute(2, _OWNER)), *content)
         except OSError:  # an older kernel lacks the owner flag; any other error will be raised again
@@ -130,6 +137,42 @@ class Table:
         self._netlink.request(message(_BEGIN, 0, batch_header), *messages, message(_END, 0, batch_header))
 
 
+class CallTable(Table):
+    """A table that counts the TCP calls to some endpoints. It sends their answers to `queue`, or else drops both."""
+
+    def __init__(self, name: str, queue: int | None) -> None:
+        super().__init__(name)
+        self._queue = queue
+
+    def create_for(self, endpoints: Iterable[tuple[str, int]]) -> None:
+        """Create the table for these IP addresses and ports, in one transaction."""
+        content = [self._chain_message(direction, hook) for direction, hook in _HOOKS.items()]
+        content += [self._chain_message(CALLS), self._chain_message(_ANSWERS)]
+        for direction, key in _DEVICE.items():
+            content.append(self._rule_message(direction, _match_meta(key, _LOOPBACK), _verdict(_ACCEPT)))
+        # An idle connection's keep-alive packets have neither flag.
+        content.append(self._rule_message(CALLS, _match_any_flag(_SYN | _PUSH), _expression("counter")))
+        if self._queue is None:
+            content.extend(self._rule_message(chain, _verdict(_DROP)) for chain in (CALLS, _ANSWERS))
+        else:  # handshakes and acknowledgements stay fast, as those of a busy server do
+            content.append(self._rule_message(_ANSWERS, _match_any_flag(_PUSH), _send_to_queue(self._queue)))
+        for endpoint in endpoints:
+            content.extend(self._endpoint_rules(endpoint))
+        self._create_with(content)
+
+    def add(self, endpoint: tuple[str, int]) -> None:
+        """Extend the existing table to another IP address and port."""
+        self._commit(*self._endpoint_rules(endpoint))
+
+    def _endpoint_rules(self, endpoint: tuple[str, int]) -> Iterator[bytes]:
+        address, port = endpoint
+        is_tcp = _match_meta(_L4PROTO, bytes([socket.IPPROTO_TCP]))
+        for direction, port_offset, chain in (("out", 2, CALLS), ("in", 0, _ANSWERS)):
+            has_address = _match_address(direction, address)
+            has_port = _match_payload(_TRANSPORT, port_offset, struct.pack("!H", port))
+            yield self._rule_message(direction, has_address, is_tcp, has_port, _verdict(_GOTO, chain))
+
+
 def _message(command: int, flags: int, *content: bytes) -> bytes:
     """Encode an nftables netlink request for the `inet` family."""
     return message(_NFTABLES << 8 | command, flags, struct.pack("!BBH", _INET, 0, 0) + b"".join(content))
@@ -175,6 +218,21 @@ def _match_ports(offset: int, ports: Sequence[int]) -> list[bytes]:
         protocol + _match_payload(_TRANSPORT, offset, struct.pack("!H", port))
         for port, protocol in product(ports, protocols)
     ]
+
+
+def _match_any_flag(flags: int) -> bytes:
+    """Encode an nftables match on TCP packets that have at least one of these flags."""
+    loaded = _expression("payload", 1, _TRANSPORT, _TCP_FLAGS_OFFSET, 1)
+    masked = _expression("bitwise", 1, 1, 1, attribute(1, bytes([flags])), attribute(1, bytes(1)))
+    return loaded + masked + _compare(bytes(1), _NOT_EQUAL)
+
+
+def _send_to_queue(number: int) -> bytes:
+    """Encode iptables' target NFQUEUE, which also exists in kernels that lack the `queue` of nftables."""
+    revision, queue_count, pass_without_listener = 3, 1, 1
+    options = struct.pack("HHHxx", number, queue_count, pass_without_listener)
+    target = nested(2, attribute(1, "NFQUEUE"), attribute(2, revision), attribute(3, options))
+    return nested(1, attribute(1, "target"), target)
 
 
 def _match_randomly(share: float) -> bytes:

@@ -1,0 +1,87 @@
+"""The fault that makes a dependency unreachable or slow for some pods, without touching the dependency."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass, field
+from typing import ClassVar
+
+from hamcrest import equal_to
+
+from holdfast.base.explanation import Explanation
+from holdfast.base.waiting import Deadline
+from holdfast.faults.crashes.ephemeral import status_of
+from holdfast.faults.node_agent.effects import network_plan
+from holdfast.faults.node_agent.fault import AgentFault
+from holdfast.faults.proof import FaultFailed, wait_for_evidence
+from holdfast.kube import Cluster, Json
+from holdfast.kube.meshes import containers_without_sidecars
+
+_MAX_LISTED_PODS = 3
+_REMEDIES = (
+    "Give the website a `journey` or a `page` that calls it, and put the host and port that it calls into `uses`.",
+    "If the calls pass a proxy (HTTPS_PROXY, an egress gateway, a waypoint), put that proxy into `uses` instead.",
+)
+
+
+@dataclass(frozen=True, slots=True)
+class Destination:
+    """Where the calls to a dependency go."""
+
+    name: str  # as in `uses`
+    endpoints: Sequence[tuple[str, int]] = ()  # the IP addresses and ports that the API server knows
+    host: str = ""  # each pod resolves it by itself
+    port: int = 0
+    remedy: str = ""  # what else to try if no call is seen
+
+
+@dataclass
+class DependencyDisturbed(AgentFault):
+    """Delays the answers to these pods' calls by `delay_s` seconds. If that is 0, the calls get no answer at all."""
+
+    destination: Destination
+    delay_s: float = 0.0
+    kind: str = field(default="dependency-disturbed", init=False)
+    effect: ClassVar[str] = "dependency"
+
+    @property
+    def target(self) -> str:
+        trouble = f"answers {self.delay_s:g} s late" if self.delay_s else "does not respond"
+        return f"{self.pod_list_text} ({self.destination.name} {trouble})"
+
+    def plan_of(self, cluster: Cluster, pod: Json) -> Json:
+        """Return the node agent's parameters for this pod's calls."""
+        del cluster
+        container = containers_without_sidecars(pod["spec"])[0]["name"]
+        return network_plan(pod, witnesses=()) | {
+            "container": status_of(pod, container).get("containerID", "").rpartition("/")[2],
+            "endpoints": list(self.destination.endpoints),
+            "host": self.destination.host,
+            "port": self.destination.port,
+            "late": self.delay_s,
+        }
+
+    def verify_injected(self, cluster: Cluster, within: float) -> str:
+        """Wait until the fault has hit a call, and return the evidence. One pod is enough: a proxy's make no calls."""
+        proofs: dict[str, str] = {}
+        doubts: dict[str, str] = {}
+
+        def has_hit_a_call(_: Deadline) -> bool:
+            for response in self.request_proofs(cluster):
+                proofs.update(response["proofs"])
+                doubts.update(response["doubts"])
+            return any(proofs.values())
+
+        try:
+            wait_for_evidence(has_hit_a_call, equal_to(True), min(within, self.seconds), "The fault must hit a call")
+        except FaultFailed as error:
+            if not doubts:  # no agent has responded
+                raise
+            observations = [f"{pod}: {doubt}" for pod, doubt in doubts.items()]
+            explanation = Explanation(
+                f"The fault hit no call from the website to {self.destination.name}, so nothing was tested.",
+                observations=observations[-_MAX_LISTED_PODS:],
+                remedies=[remedy for remedy in (*_REMEDIES, self.destination.remedy) if remedy],
+            )
+            raise FaultFailed(explanation) from error
+        return "by the node agent; " + "; ".join(f"{pod}: {proof}" for pod, proof in proofs.items() if proof)
