@@ -54,7 +54,7 @@ def used_store(system: Installation, name: str, noun: str) -> str:
     Raise Unknown if the website does not use that store, or if it is not of the kind `noun`, such as "database".
     """
     profile = system.profile
-    uses = profile.site.uses
+    uses = profile.stores_used_by(profile.site)
     if not name and len(uses) == 1:
         name = uses[0]
     if name not in uses or noun not in ("", profile.stores[name].noun):

@@ -29,10 +29,11 @@ _AFFECTED_LATENCY_S = 1.0  # a slower response was affected by the fault
 
 @dataclass(frozen=True, slots=True)
 class UnreachableDependency:
-    """The store or DNS service that the website cannot reach."""
+    """The store, DNS service or other dependency that the website cannot reach."""
 
     noun: str
     address: str = ""  # of a store outside the cluster
+    has_proven_calls: bool = False  # whether the proof of the fault shows that the website called it
 
     @property
     def label(self) -> str:
@@ -106,6 +107,12 @@ def assert_responses_within(world: World, limit: float) -> None:
     attach_table("Waiting for an answer", ["figure", "value"], [("requests", str(requests)), ("errors", str(failed))])
     expect(requests, are_answered_within(limit), f"Customers were left waiting for longer than {limit:g} s")
     if dependency and not failed and all(attempt.seconds < _AFFECTED_LATENCY_S for attempt in attempts):
+        if dependency.has_proven_calls:
+            attach_caveat(
+                f"The website called the {dependency.label}, but no test request failed or waited. "
+                "Check that the `journey` needs it: the calls may have come from something else."
+            )
+            return
         if isinstance(traffic, PageTraffic) and dependency.noun != CutFrom.DNS:
             raise Skipped(
                 f"the tested page does not need the {dependency.noun}: name a `journey` or a `page` that needs it"

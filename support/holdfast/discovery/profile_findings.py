@@ -29,10 +29,34 @@ def findings_by_entry(namespace: Namespace, profile: Profile) -> dict[str, list[
     findings = {name: _findings_for_entry(by_entry.get(name), entry) for name, entry in profile.entries.items()}
     for name, site in profile.web.items():
         findings.setdefault(name, []).extend(by_url.get((site.url, site.page), []))
+    for name, component in by_entry.items():
+        if hosts := _hosts_used_by(profile, name):
+            findings[name].extend(_probe_findings(component, hosts))
     for name, store in profile.stores.items():
         for companion in store.companions(name):  # its findings are reported for its store
             findings.pop(companion, None)
     return findings
+
+
+def _hosts_used_by(profile: Profile, workload: str) -> list[str]:
+    """Return the host names of the workloads and addresses in `uses` of each website that this workload serves."""
+    hosts: list[str] = []
+    for site in profile.web.values():
+        if workload not in site.workloads:
+            continue
+        hosts.extend(address.host for address in profile.addresses_used_by(site))
+        for name in site.uses:
+            if name in profile.workloads and name != workload:
+                hosts.extend(profile.entry(name).services or profile.entry(name).names)
+    return hosts
+
+
+def _probe_findings(component: DiscoveredComponent, hosts: Sequence[str]) -> list[Finding]:
+    """Return a finding, with its fix, for each probe of the application's main container that names such a host."""
+    containers = component.covers[0].containers
+    by_name = {container["name"]: container for container in containers}
+    container = by_name.get(component.entry.get("container"), containers[0])
+    return with_fixes(component, rules.detect_probes_of_dependencies(container, hosts))
 
 
 def components_by_entry(

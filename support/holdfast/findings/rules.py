@@ -14,6 +14,7 @@ script, which may hold a secret.
 from __future__ import annotations
 
 import math
+import re
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
@@ -270,6 +271,50 @@ def _set_liveness_probe(fixer: Fixer) -> Change:
     )
     fields = {"livenessProbe": new_probe}
     return fixer.patch_container(text, fields, recipe="liveness-times", helm_values=fields)
+
+
+# --- Probes and dependencies ---
+
+PROBE_NAMES_DEPENDENCY = Rule(
+    "probe-names-dependency",
+    summary="a probe's command or host names a dependency, whose outage could then take out every pod",
+    fix="Let the probe check only the container itself.",
+    promises=("WB-118",),
+)
+
+
+def detect_probes_of_dependencies(container: Json, hosts: Sequence[str]) -> Iterator[Finding]:
+    """Yield a finding for each probe that names one of these hosts. What a probed page calls cannot be seen."""
+    for kind, consequence in (("readinessProbe", "becomes unready"), ("livenessProbe", "restarts")):
+        named = [host for host in hosts if _probe_names_host(container.get(kind, {}), host)]
+        if named:
+            text = f"the {kind} names the dependency {named[0]}: if it fails without that, every pod {consequence}"
+            yield PROBE_NAMES_DEPENDENCY.found(text).of(probe=kind)
+
+
+def _probe_names_host(probe: Json, host: str) -> bool:
+    """Return whether a probe is aimed at the host, or has it in its command."""
+    if any(probe.get(handler, {}).get("host") == host for handler in ("httpGet", "tcpSocket")):
+        return True
+    name = re.escape(host)
+    in_url = rf"(://|@){name}(?![\w-])"
+    # A name without a dot could be any word, unless a port follows it.
+    ending = r"(?![\w-])" if "." in host else r"[: ]\d"
+    command = " ".join(probe.get("exec", {}).get("command", []))
+    return bool(re.search(rf"{in_url}|(?<![\w./-]){name}{ending}", command))
+
+
+@APPLICATION.fixes(PROBE_NAMES_DEPENDENCY)
+def _probe_only_the_container(fixer: Fixer) -> Change:
+    """Return a fix that replaces a readiness probe's command by a request for the container's own health page."""
+    kind = fixer.finding.facts["probe"]
+    text = f"Let the `{kind}` of the container {fixer.container['name']} request a page that needs no other service."
+    page = _reusable_http_get(fixer.container) or fixer.health_page
+    if kind != "readinessProbe" or "exec" not in fixer.container[kind] or not page or "host" in page:
+        return fixer.in_words(text)
+    fields = {kind: {"exec": None, "httpGet": page}}
+    text += f" First check that {page.get('path', '/')} is one."
+    return fixer.patch_container(text, fields, recipe="readiness-without-dependency", helm_values=fields)
 
 
 # --- Shutdown ---

@@ -10,6 +10,8 @@ from typing import TYPE_CHECKING, Annotated, Any
 
 from pydantic import BeforeValidator, Field, PrivateAttr, model_validator
 
+from holdfast.profiles.addresses import parse_address
+from holdfast.profiles.external import External
 from holdfast.profiles.observer import ObserverSection
 from holdfast.profiles.overrides import PER_HOST_OPT_INS, Allow, ChangedLimit, KnownDefect, Lacks
 from holdfast.profiles.own import own_key_skip_reason
@@ -47,6 +49,7 @@ _SKIP_REASONS = {
     "job": "the profile names no `job` under `background` of the website",
     "sign_in": "no action of the website's journey has `sign_in: true`",
     "uses": "the profile names no store that the website uses",
+    "dependency": "the profile names no workload or address that the website uses",
     "switchover": "holdfast cannot ask it for a switchover",
 }
 
@@ -346,6 +349,18 @@ class Profile(_Stores):
             raise ValueError("the profile names no website (section `web`)")
         return next(iter(self.web.values()))
 
+    def stores_used_by(self, site: Web) -> list[str]:
+        """Return the stores in a website's `uses`."""
+        return [name for name in dict.fromkeys(site.uses) if name in self.stores]
+
+    def dependencies_of(self, site: Web) -> list[str]:
+        """Return the workloads and addresses in a website's `uses`."""
+        return [name for name in dict.fromkeys(site.uses) if name not in self.stores]
+
+    def addresses_used_by(self, site: Web) -> list[External]:
+        """Return the hosts and ports in a website's `uses`, which are no entries of this profile."""
+        return [parse_address(name) for name in self.dependencies_of(site) if name not in self.workloads]
+
     @property
     def title(self) -> str:
         """The profile's display name: its feature folders, or else its namespace."""
@@ -362,7 +377,11 @@ class Profile(_Stores):
         entries: Any = self.section(section)
         if section == "own":
             return "" if entries.get(part) else own_key_skip_reason(self.promises, part)
-        if isinstance(entries, dict):
+        if need == "web.uses":
+            is_met = any(map(self.stores_used_by, self.web.values()))
+        elif need == "web.dependency":
+            is_met = any(map(self.dependencies_of, self.web.values()))
+        elif isinstance(entries, dict):
             if entries and all(entry in self.external_stores.values() for entry in entries.values()):
                 return self._unmet_need_of_external(list(entries.values()), part)
             is_met = any(_has_capability(entry, part) for entry in entries.values())

@@ -13,6 +13,7 @@ from pathlib import Path
 from typing import Any
 
 from holdfast.base.paths import feature_dirs, shipped_dir
+from holdfast.profiles.addresses import parse_address
 from holdfast.profiles.stores import CACHE, DATABASE, KINDS, QUEUE
 
 # Feature folders that run once for each matching store or website. See also `Profile.runs_per_entry`.
@@ -47,7 +48,7 @@ def mistakes_in_names(body: Any) -> Iterator[str]:
     for site in names_at(body, "web"):
         yield from unknown_name_errors(body, ("web", site, "workloads"), known)
         yield from unknown_name_errors(body, ("web", site, "background", "workers"), names_at(body, "workloads"))
-        yield from unknown_name_errors(body, ("web", site, "uses"), stores, listed=True)
+        yield from _mistakes_in_uses(body, site, [*stores, *names_at(body, "workloads")])
     yield from unknown_name_errors(body, ("fault_proxy", "routes"), known)
     for kind in names_at(body, "promises"):
         if not body.get(kind) and _is_user_feature_folder(kind):
@@ -95,6 +96,22 @@ def _promised_without_features(body: Any) -> Iterator[str]:
                 f"promises names {folders[0]}, but there is no feature for a {noun}, so nothing would test it. "
                 f"Write one in features/{folders[0]}/; `holdfast steps {noun}` lists the available steps."
             )
+
+
+def _mistakes_in_uses(body: Any, site: str, entries: Collection[str]) -> Iterator[str]:
+    """Yield an error for each item of a website's `uses` that is neither one of these entries nor an address."""
+    names = []
+    for position, item in enumerate(names_at(body, "web", site, "uses"), 1):
+        if [item] == names_at(body, "web", site, "workloads"):
+            yield f"web.{site}.uses: {item} is the website itself. Name what it calls."
+        elif item in entries or set(item).isdisjoint(":./@"):
+            names.append(item)
+        else:
+            try:
+                parse_address(item)
+            except ValueError as error:
+                yield f"web.{site}.uses: item {position} is no entry of the profile and no usable address: {error}."
+    yield from unknown_name_errors({"web": {site: {"uses": names}}}, ("web", site, "uses"), entries, listed=True)
 
 
 def _shipped_queue_folder() -> set[Path]:

@@ -122,7 +122,9 @@ class Web(Section):
     background: Background | None = None
     """its background jobs and their workers"""
     uses: list[str] = []
-    """the names of the databases, caches and queues of this profile that it depends on"""
+    """what it depends on: stores and workloads of this profile by name, and other services as host:port or a URL"""
+    independent_page: str = Field(default="", pattern=r"^(/.*)?$")
+    """a page that must return 200 while a workload or an address in `uses` is slow or down; empty: `page` must work"""
     workloads: list[str] = []
     """the names of the workloads that serve it, from the Ingress inwards"""
 

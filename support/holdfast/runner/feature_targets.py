@@ -26,6 +26,8 @@ from holdfast.runner.own_steps import meaning_of
 
 _PER_STORE_TAG = "needs.web.uses"  # the tag of a feature that runs for each store of its website
 ANY_STORE = "the database or cache that it uses"
+_PER_DEPENDENCY_TAG = "needs.web.dependency"  # a feature with it runs for each workload and address in `uses`
+_ANY_DEPENDENCY = "a dependency of the website"
 
 # behave's tags are strings with a line number, which `copy` cannot reconstruct. They are immutable, so share them.
 Tag.__deepcopy__ = lambda tag, _: tag
@@ -43,6 +45,7 @@ class FeatureTarget:
     skip_reason: str = ""  # why the feature has no target, and is skipped
     store: str = ""  # in a feature that runs for each store that a website uses: that store
     unpromised_folder: str = ""  # the feature's folder, if no profile has a target for it
+    dependency: str = ""  # in a feature that runs for each workload and address that a website uses: that one
 
     def __str__(self) -> str:
         return self.title
@@ -69,10 +72,18 @@ def expand_for_targets(features: Iterable[Any], profiles: Mapping[str, Profile])
 
 def _with_each_store(target: FeatureTarget, profiles: Mapping[str, Profile]) -> list[FeatureTarget]:
     """Return a website's target once for each store that it uses. Return any other target unchanged."""
-    site = profiles[target.profile].web.get(target.entry)
-    if site is None or not site.uses:
-        return [target]
-    return [replace(target, store=store) for store in dict.fromkeys(site.uses)]
+    profile = profiles[target.profile]
+    site = profile.web.get(target.entry)
+    stores = profile.stores_used_by(site) if site else []
+    return [replace(target, store=store) for store in stores] or [target]
+
+
+def _with_each_dependency(target: FeatureTarget, profiles: Mapping[str, Profile]) -> list[FeatureTarget]:
+    """Return a target once for each workload and address that its website uses, or unchanged if there is none."""
+    profile = profiles[target.profile]
+    site = profile.web.get(target.entry or next(iter(profile.web), ""))
+    names = profile.dependencies_of(site) if site else []
+    return [replace(target, dependency=name, shown_in_name=True) for name in names] or [target]
 
 
 def runs_for(file: str | Path, profile: Profile) -> bool:
@@ -107,6 +118,8 @@ def targets_of_file(file: str, profiles: Mapping[str, Profile], tags: Collection
                 targets.append(FeatureTarget(name, entry, f"{entry} of {titles[name]}", shown_in_name=True))
     if _PER_STORE_TAG in tags:
         targets = list(chain.from_iterable(_with_each_store(target, profiles) for target in targets))
+    if _PER_DEPENDENCY_TAG in tags:
+        targets = list(chain.from_iterable(_with_each_dependency(target, profiles) for target in targets))
     if targets:
         return targets
     requirement = "has an entry for it" if applicable else "lists it under `promises`"
@@ -143,7 +156,9 @@ def _profile_titles(profiles: Mapping[str, Profile]) -> dict[str, str]:
 
 
 def substitute_store(target: FeatureTarget, profile: Profile, step_name: str) -> str:
-    """Return a step's text with "the database or cache that it uses" replaced by the target's store, if it has one."""
+    """Return a step's text with the target's store or dependency, if it has one, in place of the general words."""
+    if target.dependency:
+        step_name = step_name.replace(_ANY_DEPENDENCY, f'the dependency "{target.dependency}"')
     if not target.store:
         return step_name
     if ANY_STORE not in step_name and ANY_STORE in (meaning := meaning_of(Step("", 0, "When", "when", step_name))):
@@ -159,9 +174,9 @@ def _bind_to_target(feature: Any, target: FeatureTarget, profiles: Mapping[str, 
     bound = copy.deepcopy(feature) if target.shown_in_name else feature
     bound.subject = target
     if target.shown_in_name:
-        store_suffix = f", with {target.store}" if target.store else ""
-        bound.name = f"{feature.name} ({target}{store_suffix})"
-    if target.store:
+        suffix = "".join(f", with {used}" for used in (target.store, target.dependency) if used)
+        bound.name = f"{feature.name} ({target}{suffix})"
+    if target.store or target.dependency:
         for scenario in bound.walk_scenarios():
             for step in scenario.all_steps:
                 step.name = substitute_store(target, profiles[target.profile], step.name)

@@ -145,7 +145,7 @@ class _Target:
         """Return a noun such as "cache" or "website" that a step mentions and the profile lacks, or ""."""
         if not (profile := self.profile):
             return ""
-        if any(site.uses for site in profile.web.values()):  # the run substitutes each used store, even a queue
+        if any(map(profile.stores_used_by, profile.web.values())):  # the run substitutes each used store, even a queue
             step_name = step_name.replace(ANY_STORE, "")
         if profile.workloads:  # a workload "cache-warmer" needs no cache
             step_name = whole_words(profile.workloads).sub("", step_name)

@@ -24,6 +24,7 @@ from holdfast.runner.wording.words import preferred_spelling
 # Values for the parameters that have no list of words, by the parameter's name or else by its type.
 _SAMPLES = {
     "late": "200 milliseconds",
+    "delay": "15 seconds",
     "least": "1 second",
     "path": "/",
     "status": "200",
@@ -110,6 +111,8 @@ def _parameter_values(
                 choices = list(victim.losses)
             elif victim and type_name == "Trouble":
                 choices = [*victim.troubles, *(["is cut off from the network"] if victim.aim else [])]
+            elif name == "dependency" and not type_name:
+                choices = _dependencies(profiles)
             elif name == "name" and "store" in values:
                 choices = _used_stores(profiles, values["store"])
             elif type_name == "Percent" and pattern.startswith(f"{{{name}:"):  # a percentile
@@ -142,6 +145,15 @@ def _used_stores(profiles: Sequence[Profile], noun: str) -> list[str]:
     for profile in profiles:
         for site in profile.web.values():
             names.extend(name for name in site.uses if name in profile.section(noun))
+    return list(dict.fromkeys(names))
+
+
+def _dependencies(profiles: Sequence[Profile]) -> list[str]:
+    """Return the workloads and addresses that each profile's first website uses."""
+    names: list[str] = []
+    for profile in profiles:
+        if profile.web:
+            names.extend(profile.dependencies_of(profile.site))
     return list(dict.fromkeys(names))
 
 

@@ -78,6 +78,7 @@ _PLATFORM_NEEDS = {
     "needs.web.job": "a website for which the profile defines a background job",
     "needs.web.sign_in": "a website whose journey has an action with `sign_in: true`",
     "needs.web.uses": "a website for which the profile lists the stores that it depends on",
+    "needs.web.dependency": "a website whose `uses` names a workload or an address",
     "needs.web.https_address": "a website whose url begins with https://",
     "needs.cluster_for_itself": "no other tenant on the cluster",
 }

@@ -40,6 +40,7 @@ needs:
   web.write: [customers are writing, confirmed to customers]
   web.https_address: [browsers]
   web.uses: [that it uses]
+  web.dependency: [dependency]
   database.failover: [new primary database, more than one primary database, the former primary]
   cache.failover: [new primary cache server, more than one primary cache server, a former primary of the cache]
   database.switchover: [database hands over]

@@ -276,9 +276,12 @@ class PodDataAssessor:
             writes = site.has_write or any(action.confirmed_by for action in site.actions.values())
             if name not in site.workloads or not writes or self._has_store(self.profile, site):
                 continue
+            other_hosts = [address.host for address in self.profile.addresses_used_by(site)]
             # A proxy in the same pod passes requests on to its neighbour, which still has to keep the data.
             for settings in self._settings(application):
-                if settings.names_backend() and not re.search(r"//(localhost|127\.0\.0\.1|unix)", settings.text):
+                if settings.names_backend(other_hosts) and not re.search(
+                    r"//(localhost|127\.0\.0\.1|unix)", settings.text
+                ):
                     return []
             message = (
                 f"a journey writes to {site_name}, which uses no known store and has no persistent volume, "
@@ -289,7 +292,7 @@ class PodDataAssessor:
 
     def _has_store(self, profile: Profile, site: Web) -> bool:
         """Return whether the website seems to keep its data in a store or on a persistent volume."""
-        if site.uses:
+        if profile.stores_used_by(site):
             return True
         hosts: list[str] = []
         for store in profile.stores.values():

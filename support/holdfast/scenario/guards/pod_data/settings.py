@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import posixpath
 import re
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Collection, Iterable, Mapping
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -65,9 +65,13 @@ class ContainerSettings:
             return True
         return bool(_STORE_ADDRESS.search(self.text))
 
-    def names_backend(self) -> bool:
-        """Return whether the container passes requests on to another service."""
-        return bool(_BACKEND.search(self.text))
+    def names_backend(self, ignored_hosts: Collection[str] = ()) -> bool:
+        """Return whether the container passes requests on to a service other than these, such as a payment API."""
+        for line in self.text.splitlines():
+            is_from_secret = line.endswith("=")  # so it may be any of those hosts
+            if _BACKEND.search(line) and not any(is_from_secret or host in line for host in ignored_hosts):
+                return True
+        return False
 
 
 def read_settings(pod_spec: Json, container: Json, read_data: ReadData) -> ContainerSettings:

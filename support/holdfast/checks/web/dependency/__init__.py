@@ -1,0 +1,1 @@
+"""Makes a workload, Service or outside host slow or unreachable for a website, and checks the rest of the website."""

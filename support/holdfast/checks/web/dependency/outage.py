@@ -1,0 +1,101 @@
+"""Injects the fault into the website's own pods, while a page that needs no dependency is requested as well."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from functools import partial
+from typing import cast
+
+from holdfast.base.errors import Unknown
+from holdfast.checks.silence import UnreachableDependency
+from holdfast.checks.web.dependency.destinations import destination_of
+from holdfast.checks.web.pages import BROWSER_HEADERS, open_page, page_problem
+from holdfast.checks.web.site import SiteInstallation
+from holdfast.faults import means
+from holdfast.faults.node_agent.dependency import DependencyDisturbed
+from holdfast.observer.plan import MAX_PROBE_RUN_S, HttpProbe, ProbePlan
+from holdfast.profiles import Profile
+from holdfast.scenario.incident import inject_workload_fault
+from holdfast.scenario.injection.disturbances import job_settings
+from holdfast.scenario.injection.hits import Hit, Whom
+from holdfast.scenario.platform.installation import Installation
+from holdfast.scenario.platform.workloads import Pod
+from holdfast.scenario.traffic import Traffic
+from holdfast.scenario.world import World
+
+INDEPENDENT_PROBE = "independent"
+_PAGE_RATE = 5.0
+_MAX_RATE_WITH_THIRD_PARTY = 10.0  # each request may make the website call somebody else's server
+
+
+def used_dependency(profile: Profile, name: str) -> str:
+    """Return the dependency that a step means. An empty `name` means the only one. Raise Unknown if there is none."""
+    names = profile.dependencies_of(profile.site) if profile.web else []
+    if not name and len(names) == 1:
+        return names[0]
+    if name not in names:
+        raise Unknown(
+            "the step must name a workload or an address that the website `uses`, "
+            f'as in `the dependency "NAME"`: {", ".join(names) or "the profile has none"}'
+        )
+    return name
+
+
+def calling_workloads(system: Installation, name: str) -> list[str]:
+    """Return the website's workloads that get the fault: those in its own namespace, except for the dependency."""
+    profile = system.profile
+    dependency = used_dependency(profile, name)
+    own = [workload for workload in system.website_workloads if not profile.shared_name(workload)]
+    return [workload for workload in own if workload != dependency]
+
+
+def declare(name: str, seconds: float) -> Hit:
+    """Declare to the safety guards which pods `disturb` will hit."""
+    return Hit(means.DEPENDENCY, Whom.ALL, partial(calling_workloads, name=name), seconds)
+
+
+def disturb(world: World, name: str, seconds: float, delay_s: float | None = None) -> None:
+    """For `seconds`, delay a dependency's answers to the website by `delay_s`, or without that, drop the calls."""
+    if delay_s == 0:
+        raise Unknown("a delay of 0 seconds has no effect: use a longer one")
+    system = world.installation
+    name = used_dependency(system.profile, name)
+    settings = job_settings(system)
+    pods: list[Pod] = []
+    for workload in calling_workloads(system, name):
+        pods.extend(system.parts.ready_pods(workload))
+    if not pods:
+        raise Unknown(f"the website has no ready pod that could call {name}")
+    destination = destination_of(system, name)
+
+    if traffic := world.find_traffic():
+        if system.profile.addresses_used_by(system.profile.site):
+            max_rate = min(traffic.specification.max_rate, _MAX_RATE_WITH_THIRD_PARTY)
+            traffic.specification = replace(traffic.specification, max_rate=max_rate)
+        if INDEPENDENT_PROBE not in traffic.specification.titles:
+            _start_independent_page(cast(SiteInstallation, system), traffic)
+    world.things.put(UnreachableDependency(f'dependency "{name}"', has_proven_calls=True))
+    names = [pod.name for pod in pods]
+    fault = DependencyDisturbed(settings, system.namespace, names, seconds, destination, float(delay_s or 0))
+    inject_workload_fault(world, fault, pods)
+
+
+def _start_independent_page(system: SiteInstallation, traffic: Traffic) -> None:
+    """Add requests for the page that must keep working to the traffic. Raise Unknown if it does not work now."""
+    site = system.profile.site
+    if site.independent_page not in ("", site.page):
+        site = site.model_copy(update={"page": site.independent_page, "status": 200, "contains": ""})
+    page = open_page(system.website, site)
+    if problem := page_problem(page, site):
+        raise Unknown(f"the page that must work without the dependency fails before any fault: {problem}")
+    probe = HttpProbe(
+        INDEPENDENT_PROBE,
+        system.pace(_PAGE_RATE),
+        [system.website.base + page.path],
+        {"Host": site.host, **BROWSER_HEADERS},
+        expect_status=[site.status],
+        expect_words=site.contains,
+    )
+    traffic.running_probes.extra_runs.append(system.observer.start(ProbePlan([probe], MAX_PROBE_RUN_S, yields=True)))
+    titles = {**traffic.specification.titles, INDEPENDENT_PROBE: "requests that need no dependency"}
+    traffic.specification = replace(traffic.specification, titles=titles)
