@@ -20,7 +20,7 @@ from holdfast.scenario.cleanup.recovery import SystemHealth, read_system_health
 from holdfast.scenario.incident import wait_until
 from holdfast.scenario.injection.injector import injector, node_faults
 from holdfast.scenario.platform.installation import Installation
-from holdfast.scenario.platform.workloads import all_pods
+from holdfast.scenario.platform.workloads import all_pods, only_namespace
 from holdfast.scenario.world import World
 from holdfast.verdicts import recovery_budget
 
@@ -51,7 +51,8 @@ def delete_everything(world: World) -> Failover:
     incident, start = _prepare_cold_start(world)
     system = world.installation
     pods = all_pods(system)
-    incident.strike(PodsKilled(system.namespace, [pod.name for pod in pods]), recovery_budget.startup_budget(), pods)
+    namespace = only_namespace(map(system.profile.namespace_of, system.profile.entries))
+    incident.strike(PodsKilled(namespace, [pod.name for pod in pods]), recovery_budget.startup_budget(), pods)
     start.since = incident.at
     return incident
 

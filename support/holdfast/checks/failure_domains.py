@@ -38,7 +38,7 @@ class LostFailureDomain(WorkloadIncident):
             new.update(pod.uid for pod in self.system.parts.pods(name))
         for old_pods in self.ready_pods_before.values():
             new.difference_update(pod.uid for pod in old_pods)
-        pods = (pod for pod in all_pods(self.system) if (self.system.namespace, pod.name) not in hit)
+        pods = (pod for pod in all_pods(self.system) if (pod.namespace or self.system.namespace, pod.name) not in hit)
         down = [
             f"{pod.name} on {pod.node} is not ready, although it was not hit"
             for pod in pods

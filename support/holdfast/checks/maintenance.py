@@ -20,6 +20,7 @@ from holdfast.faults.drain import NodeDrained, why_no_drain
 from holdfast.faults.node_agent.fault import JobSettings
 from holdfast.kube import ApiError
 from holdfast.kube.admission import is_deferred_eviction
+from holdfast.kube.references import reference_to, resolve
 from holdfast.profiles.stores import member_of
 from holdfast.report.attach import attach_table
 from holdfast.report.caveats import attach_caveat
@@ -47,7 +48,8 @@ class Drain:
 
     def remaining_pods(self) -> list[str]:
         """Return the names of the tested system's pods that are still on the node."""
-        return [name for namespace, name in self.fault.remaining_pods if self.fault.is_system_pod((namespace, name))]
+        fault = self.fault
+        return [reference_to(*pod, fault.namespace) for pod in fault.remaining_pods if fault.is_system_pod(pod)]
 
     def blocked(self) -> set[str]:
         """Return the names of the pods whose eviction was refused.
@@ -55,7 +57,11 @@ class Drain:
         Evictions that an operator's webhook has only deferred are left out, because it may take minutes to act on them.
         """
         refused = self.fault.refused.copy()
-        return {name for (_, name), error in refused.items() if not is_deferred_eviction(error)}
+        return {
+            reference_to(*pod, self.fault.namespace)
+            for pod, error in refused.items()
+            if not is_deferred_eviction(error)
+        }
 
     def obstacles(self) -> list[str]:
         """Return, for each pod that is still on the node, why it has not been evicted.
@@ -64,7 +70,7 @@ class Drain:
         """
         reasons = []
         for name in self.remaining_pods():
-            error = self.fault.refused.get((self.fault.namespace, name))
+            error = self.fault.refused.get(resolve(name, self.fault.namespace))
             if error is None:
                 reasons.append(f"{name} is still terminating")
             elif _BUDGET in error.causes or _BUDGET in error.message:
@@ -159,7 +165,8 @@ def drain_node(incident: Incident, node: str) -> Incident:
     pods = disturbances.system_pods_on(world, [node])
     settings = JobSettings(system.run, system.profile.observer)
     evict_other_teams = bool(system.profile.allow.drain)
-    fault = NodeDrained(settings, node, system.namespace, [pod.name for pod in pods], MAX_CORDON_S, evict_other_teams)
+    pod_names = [pod.name_from(system.namespace) for pod in pods]
+    fault = NodeDrained(settings, node, system.namespace, pod_names, MAX_CORDON_S, evict_other_teams)
     if not evict_other_teams:
         disturbances.report_spared_pods(system, [node], pods)
     incident.strike(fault, hit=pods).ends_early = True

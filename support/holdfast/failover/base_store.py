@@ -31,7 +31,7 @@ from holdfast.kube.workloads import is_on_claim, mounts_only_ephemeral
 from holdfast.observer.plan import MAX_PROBE_RUN_S, ProbePlan, ProbeSpec
 from holdfast.observer.writer_limits import limit_writers
 from holdfast.profiles.stores import CACHE, DATABASE, KINDS, QUEUE
-from holdfast.scenario.guards.safety import MEMBER_QUERY_TIMEOUT_S, require_free_space
+from holdfast.scenario.guards.safety import MEMBER_QUERY_TIMEOUT_S, require_free_space, require_test_data_allowed
 from holdfast.scenario.incident import Incident, WorkloadIncident
 from holdfast.scenario.injection.injector import recovery_tracker_of
 from holdfast.scenario.platform.installation import Installation
@@ -348,6 +348,7 @@ def no_primary_skip(name: str) -> Skipped:
 @former_method(BaseStore, "begin_writing")
 def begin_writing(store: BaseStore) -> Traffic:
     """Start the store's writers. Raise Refusal if it has too little space or too few free connections for them."""
+    require_test_data_allowed(store)
     require_free_space(store)
     with limit_writers(connections=connections_for_writers(store)):
         return store.write()

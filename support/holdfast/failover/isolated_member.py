@@ -19,6 +19,7 @@ from holdfast.observer.writer_limits import limit_writers
 from holdfast.profiles.stores import member_of
 from holdfast.report.attach import attach_table
 from holdfast.report.caveats import attach_caveat
+from holdfast.scenario.guards.safety import require_test_data_allowed
 from holdfast.scenario.incident import Incident, incident_of, wait_until
 from holdfast.scenario.judging.blame import attribute_to, record_causes
 from holdfast.scenario.platform.store_abilities import WritesToMember
@@ -88,6 +89,7 @@ def _start_connected_writer(world: World, noun: str, pod: Pod) -> None:
     traffic = world.traffic
     if not isinstance(store, WritesToMember):
         raise Skipped(f"holdfast has no writer that keeps its connection to {the(store.name)}")
+    require_test_data_allowed(store)
     with limit_writers(connections=connections_for_further_writer(store)):
         probe = store.write_beside(traffic, pod)
     traffic.running_probes.extra_runs[-1].wait_confirmed(_MIN_WRITES, probe, world.suite.limits.warm_up)

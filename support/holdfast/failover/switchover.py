@@ -36,6 +36,10 @@ class Switchover(NothingToRevert):
         return self.store.system.namespace
 
     @property
+    def aimed_at(self) -> Sequence[str]:
+        return [self.leader.name]
+
+    @property
     def target(self) -> str:
         """The old and the new primary, as a phrase for the report."""
         return f"leader {self.leader.name} to {self.candidate.name}"

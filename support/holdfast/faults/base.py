@@ -26,6 +26,7 @@ from holdfast.kube.admission import NotAdmitted, raise_only_denials, skip_if_den
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import ApiError, NotFound
 from holdfast.kube.rbac import Permission
+from holdfast.kube.references import resolve
 from holdfast.observer.install import NAMESPACE
 from holdfast.observer.run import ObserverError
 from holdfast.profiles.observer import OWN_IMAGE
@@ -44,6 +45,8 @@ class Fault(Protocol):
     A stop condition may call `revert` from another thread, even during `inject`. These attributes are optional:
 
     - `pod` or `pods` (names), `place` or `places` (containers), `machine` (a node): what it hits, for the guards.
+      A pod outside the fault's namespace is named <namespace>/<name>.
+    - `aimed_at`: the names of the pods or workloads that it acts on, if it has none of those attributes.
     - `unstoppable`: why a stop condition could not end it early.
     - `corrected_within`: seconds for the system to correct a fault that has no duration, before the janitor does.
     """
@@ -200,6 +203,10 @@ class FaultRunner:
     def check(self, namespace: str) -> None:
         """Raise Refusal unless the guards would allow a first fault in this namespace, whatever its target."""
         self._guards.check(namespace, [])
+
+    def check_other_namespaces(self, fault: Fault) -> None:
+        """Raise Skipped or Refusal, as `inject` would, if the fault reaches another namespace that it may not hit."""
+        self._guards.check_other_namespaces(fault.namespace, blast_radius_of(fault))
 
     def inject(
         self,
@@ -401,14 +408,15 @@ class FaultRunner:
 
 def blast_radius_of(fault: Fault) -> BlastRadius:
     """Return the pods and nodes that a fault hits, read from the optional attributes that `Fault` lists."""
+    aimed_at = getattr(fault, "aimed_at", ())
     if getattr(fault, "hits_nothing", False):
-        return BlastRadius()
+        return BlastRadius(aimed_at=aimed_at)
     places = getattr(fault, "places", None) or [getattr(fault, "place", None)]
     pod_names = getattr(fault, "pods", None) or [getattr(fault, "pod", None)]
     pods = [(place.namespace, place.pod) for place in places if place is not None]
-    pods += [(fault.namespace, str(name)) for name in pod_names if name is not None]
+    pods += [resolve(str(name), fault.namespace) for name in pod_names if name is not None]
     nodes = [str(fault.machine)] if hasattr(fault, "machine") else []
-    return BlastRadius(pods, nodes, fault.seconds, fault.target)
+    return BlastRadius(pods, nodes, fault.seconds, fault.target, aimed_at)
 
 
 def _describe_fault(fault: Fault) -> str:

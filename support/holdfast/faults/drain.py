@@ -26,6 +26,7 @@ from holdfast.kube.errors import Conflict
 from holdfast.kube.lookups import find
 from holdfast.kube.owned import apply_owned
 from holdfast.kube.rbac import Permission, find_missing_permissions, is_cluster_admin
+from holdfast.kube.references import describe_all, reference_to, resolve
 from holdfast.kube.workloads import is_finished, is_schedulable
 from holdfast.observer.install import NAMESPACE, RESTRICTED
 from holdfast.profiles import Profile
@@ -68,7 +69,7 @@ def uncordon_account_manifests() -> list[Json]:
 def pods_to_evict(
     cluster: Cluster, node: str, namespace: str, system_pods: Collection[str], *, all_teams: bool
 ) -> list[Json]:
-    """Return the pods that a drain of the node evicts: those in `namespace` that `system_pods` names.
+    """Return the pods that a drain of the node evicts: the `system_pods`, as named from `namespace`.
 
     With `all_teams`, also return every other pod that a controller would recreate, except holdfast's own.
     """
@@ -79,12 +80,26 @@ def pods_to_evict(
         if is_finished(pod) or controllers & {"DaemonSet", "Node"}:  # Node: a static pod
             return False
         pod_namespace = metadata.get("namespace", namespace)
-        if pod_namespace == namespace and metadata["name"] in system_pods:
+        if reference_to(pod_namespace, metadata["name"], namespace) in system_pods:
             return True
         return all_teams and bool(controllers) and pod_namespace != NAMESPACE
 
-    pods = cluster.list("pods", None if all_teams else namespace, fields=f"spec.nodeName={node}")
+    pods = _list_pods(cluster, node, _drained_namespaces(namespace, system_pods, all_teams=all_teams))
     return [pod for pod in pods if pod["spec"].get("nodeName") == node and should_evict(pod)]
+
+
+def _drained_namespaces(namespace: str, system_pods: Collection[str], *, all_teams: bool) -> list[str | None]:
+    """Return the namespaces from which a drain evicts pods. None stands for all."""
+    if all_teams:
+        return [None]
+    return list(dict.fromkeys([namespace, *(resolve(pod, namespace)[0] for pod in system_pods)]))
+
+
+def _list_pods(cluster: Cluster, node: str, namespaces: Sequence[str | None]) -> list[Json]:
+    pods: list[Json] = []
+    for namespace in namespaces:
+        pods += cluster.list("pods", namespace, fields=f"spec.nodeName={node}")
+    return pods
 
 
 @dataclass
@@ -117,7 +132,7 @@ class NodeDrained:
     @property
     def target(self) -> str:
         others = " and all else" if self.everybody else ""
-        return f"node {self.machine} with {self.namespace}/{', '.join(self.pods)}{others}"
+        return f"node {self.machine} with {describe_all(self.pods, self.namespace)}{others}"
 
     @property
     def remaining_pods(self) -> list[NamespacedName]:
@@ -126,10 +141,17 @@ class NodeDrained:
 
     def is_system_pod(self, pod: NamespacedName) -> bool:
         """Return whether a (namespace, name) pair is a pod of the system under test."""
-        return pod[0] == self.namespace and pod[1] in self.pods
+        return reference_to(*pod, self.namespace) in self.pods
+
+    @property
+    def _namespaces(self) -> list[str | None]:
+        return _drained_namespaces(self.namespace, self.pods, all_teams=self.everybody)
 
     def rights(self) -> Sequence[Permission]:
-        return drain_permissions(None if self.everybody else self.namespace)
+        permissions: list[Permission] = []
+        for namespace in self._namespaces:
+            permissions += drain_permissions(namespace)
+        return list(dict.fromkeys(permissions))
 
     def precheck(self, cluster: Cluster) -> str:
         """Find the pods to evict, and return a message that lists them.
@@ -161,9 +183,10 @@ class NodeDrained:
         """
         with raise_only_denials():
             dry.patch("nodes", self.machine, cordon_patch(dry.get("nodes", self.machine), self._job.name))
-        for name in self.pods:
+        for pod in self.pods:
+            namespace, name = resolve(pod, self.namespace)
             with raise_only_denials(), ignoring_deferral():
-                dry.evict(name, self.namespace)
+                dry.evict(name, namespace)
 
     def job(self) -> Json:
         """Return the manifest of the Job that uncordons the node if the run does not."""
@@ -251,7 +274,7 @@ class NodeDrained:
 
     def _refresh_remaining_pods(self, cluster: Cluster) -> None:
         """Update which pods are still on the node, and record when the last of the system's pods has left."""
-        pods = cluster.list("pods", None if self.everybody else self.namespace, fields=f"spec.nodeName={self.machine}")
+        pods = _list_pods(cluster, self.machine, self._namespaces)
         uids = {pod["metadata"]["uid"] for pod in pods}
         self._remaining_uids = {pod: uid for pod, uid in self._remaining_uids.items() if uid in uids}
         if not (self.emptied_at or any(map(self.is_system_pod, self._remaining_uids))):

@@ -6,6 +6,7 @@ import math
 from collections.abc import Callable, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field
+from functools import partial
 from itertools import chain
 
 from holdfast.base.errors import ExitCode, Refusal, Skipped, unsafe_target
@@ -44,6 +45,15 @@ class BlastRadius:
     nodes: Sequence[str] = ()
     seconds: float = 0.0
     target: str = ""  # a description for messages
+    aimed_at: Sequence[str] = ()  # without `pods`: the names of the pods or workloads that the fault acts on
+
+
+@dataclass(frozen=True, slots=True)
+class SharedPart:
+    """A store or workload of the profile that is in another namespace, where other teams may use it."""
+
+    namespace: str
+    opt_in_name: str  # its key under `allow.faults_on`
 
 
 _RECORDING_PERMISSIONS = (
@@ -62,11 +72,12 @@ class Guards:
     context: str = ""  # the only context allowed; empty: any
     fingerprint: str = ""  # uid of the namespace kube-system; empty: any cluster
     opt_in: str = "holdfast.dev/faults=allowed"
-    system: str = ""  # the only namespace that may be hit; empty: any with the opt-in label
+    system: str = ""  # the team's own namespace; empty: any with the opt-in label
     parts: Mapping[str, PodOwners] = field(default_factory=dict)  # the workloads whose pods may be hit
     destructive: bool = True  # whether a whole workload or a node may be taken down
     requires_janitor: bool = False  # whether the janitor and the run's Lease are required
     allow: Allow = field(default_factory=Allow, kw_only=True)
+    shared: Mapping[str, SharedPart] = field(default_factory=dict, kw_only=True)  # keyed like `parts`
     _protected: tuple[str, ...] = field(default=("default", NAMESPACE), repr=False)
 
     def check(
@@ -80,7 +91,7 @@ class Guards:
         """Raise Refusal unless a fault is allowed in this namespace now. The namespace is empty for a node fault.
 
         `alongside` allows a second fault of the same run, and a degraded system. Raise Skipped if the fault's
-        permissions need an opt-in that the profile lacks.
+        permissions or targets need an opt-in that the profile lacks.
         """
         if missing_opt_in := why_not_allowed(permissions, self.allow):
             raise Skipped(missing_opt_in)
@@ -105,17 +116,49 @@ class Guards:
         except ApiError as error:
             raise unsafe_target(f"The cluster and namespace could not be verified ({error}).", "") from error
 
+    def check_other_namespaces(self, namespace: str, blast_radius: BlastRadius) -> list[str]:
+        """Return the other namespaces that a fault reaches, directly or through a node.
+
+        Raise Skipped if it reaches a store or workload there without its opt-in, and Refusal without the label.
+        """
+        reached = [self.shared[name] for name in self._shared_parts_reached(namespace, blast_radius)]
+        for part in reached:
+            if missing_opt_in := self.allow.why_no_faults_on(part.opt_in_name):
+                raise Skipped(missing_opt_in)
+        namespaces = list(dict.fromkeys(part.namespace for part in reached))
+        for other_namespace in namespaces:
+            self._check_namespace(other_namespace)
+        return namespaces
+
+    def _shared_parts_reached(self, namespace: str, blast_radius: BlastRadius) -> list[str]:
+        """Return the names of the parts in other namespaces that a fault may hit."""
+        reached = []
+        for name, part in self.shared.items():
+            pods = list_owned_pods(self.cluster, part.namespace, self.parts[name])
+            own_names = {*self.parts[name].names, *(pod["metadata"]["name"] for pod in pods)}
+            is_aimed_at = part.namespace == namespace and not own_names.isdisjoint(blast_radius.aimed_at)
+            is_on_node = any(pod.get("spec", {}).get("nodeName") in blast_radius.nodes for pod in pods)
+            if is_aimed_at or is_on_node or any(_is_targeted(part.namespace, pod, blast_radius) for pod in pods):
+                reached.append(name)
+        if reached or blast_radius.pods or blast_radius.nodes or not (blast_radius.target or blast_radius.aimed_at):
+            return reached
+        # The fault does not say what it hits. So it may hit anything in its namespace, or in all if it has none.
+        return [name for name, part in self.shared.items() if namespace in ("", part.namespace)]
+
     def _run_checks(
         self, namespace: str, permissions: Sequence[Permission], alongside: bool, blast_radius: BlastRadius
     ) -> None:
         """Run every safety check for a fault, and raise the Refusal of the first that fails."""
         self._check_cluster()
+        other_namespaces = self.check_other_namespaces(namespace, blast_radius)
         pod_namespaces = [pod_namespace for pod_namespace, _ in blast_radius.pods]
         for affected_namespace in dict.fromkeys([namespace, *pod_namespaces]):
             if affected_namespace:
                 self._check_namespace(affected_namespace)
         self._check_duration_and_duplicates(blast_radius)
-        system_namespace = namespace or self.system  # a node fault has no namespace
+        own_namespace = self.system or namespace
+        namespace_by_part = dict.fromkeys(self.parts, own_namespace)
+        namespace_by_part.update({name: part.namespace for name, part in self.shared.items()})
         with ThreadPoolExecutor(_CONCURRENT_CHECKS) as pool:
 
             def run_concurrently(*checks: Callable[[], object]) -> None:
@@ -123,7 +166,7 @@ class Guards:
                 list(pool.map(lambda check: check(), checks))
 
             pod_futures = {
-                name: pool.submit(list_owned_pods, self.cluster, system_namespace, part)
+                name: pool.submit(list_owned_pods, self.cluster, namespace_by_part[name], part)
                 for name, part in self.parts.items()
             }
             run_concurrently(
@@ -131,20 +174,31 @@ class Guards:
                 lambda: self._check_active_faults(namespace, alongside, blast_radius),
                 lambda: self._check_janitor(alongside),
             )
-            pods_by_part = {name: future.result() for name, future in pod_futures.items()}
-            # A fault that has a target but names no pods may hit any of them.
-            targeted = (
-                _targeted_pods_by_part(pods_by_part, blast_radius)
-                if blast_radius.pods or not blast_radius.target
-                else pods_by_part
-            )
-            run_concurrently(
-                lambda: self._reject_terminating_claims(system_namespace),
-                lambda: self._reject_paused_deployments(system_namespace, list(targeted)),
-                lambda: self._reject_cordoned_nodes(list(chain.from_iterable(targeted.values()))),
-                lambda: self._check_system_health(namespace, pods_by_part) if namespace and not alongside else None,
-            )
-        self._check_blast_radius(blast_radius, pods_by_part)
+            pods_by_namespace: dict[str, dict[str, Sequence[Json]]] = {own_namespace: {}}
+            for name, future in pod_futures.items():
+                pods_by_namespace.setdefault(namespace_by_part[name], {})[name] = future.result()
+            checks: list[Callable[[], object]] = []
+            for part_namespace, pods_by_part in pods_by_namespace.items():
+                if part_namespace in (own_namespace, *other_namespaces):
+                    checks += self._checks_of_targets(part_namespace, pods_by_part, blast_radius)
+                if namespace and not alongside:
+                    checks.append(partial(self._check_system_health, part_namespace, pods_by_part))
+            run_concurrently(*checks)
+        for part_namespace, pods_by_part in pods_by_namespace.items():
+            self._check_blast_radius(part_namespace, blast_radius, pods_by_part)
+
+    def _checks_of_targets(
+        self, namespace: str, pods_by_part: Mapping[str, Sequence[Json]], blast_radius: BlastRadius
+    ) -> list[Callable[[], object]]:
+        """Return the checks that the pods which a fault hits in one namespace can come back."""
+        targeted = pods_by_part  # a fault that has a target but names no pods may hit any of them
+        if blast_radius.pods or not blast_radius.target:
+            targeted = _targeted_pods_by_part(namespace, pods_by_part, blast_radius)
+        return [
+            partial(self._reject_terminating_claims, namespace),
+            partial(self._reject_paused_deployments, namespace, list(targeted)),
+            partial(self._reject_cordoned_nodes, list(chain.from_iterable(targeted.values()))),
+        ]
 
     def _check_cluster(self) -> None:
         """Raise Refusal unless the kubeconfig context and the cluster's fingerprint match the profile."""
@@ -164,13 +218,13 @@ class Guards:
             )
 
     def _check_namespace(self, namespace: str) -> None:
-        """Raise Refusal unless this is the profile's namespace, is not protected, and has the opt-in label."""
+        """Raise Refusal unless this is a namespace of the profile, is not protected, and has the opt-in label."""
         if namespace in self._protected or namespace.startswith("kube-"):
             raise unsafe_target(
                 f"holdfast never injects faults in the namespace {namespace}.",
                 "Deploy the system under test in a namespace of its own.",
             )
-        if self.system and namespace != self.system:
+        if self.system and namespace not in (self.system, *(part.namespace for part in self.shared.values())):
             raise unsafe_target(
                 f"The fault targets the namespace {namespace}, but the system under test is in {self.system}.",
                 "Correct cluster.namespace in the profile, or choose a target in that namespace.",
@@ -300,7 +354,7 @@ class Guards:
 
         Otherwise earlier damage would be attributed to this fault. Other workloads in the namespace are ignored.
         """
-        if self.parts and not any(pods_by_part.values()):
+        if pods_by_part and not any(pods_by_part.values()):
             raise unsafe_target(f"The profile's workloads have no pods in {namespace}.", "Deploy the system first.")
         for pod in chain.from_iterable(pods_by_part.values()):
             if is_ready(pod):
@@ -316,8 +370,8 @@ class Guards:
                 f"Find out why: kubectl -n {namespace} describe pod {name}",
             )
         names: set[str] = set()
-        for part in self.parts.values():
-            names.update(part.names)
+        for part_name in pods_by_part:
+            names.update(self.parts[part_name].names)
         for kind in _WORKLOAD_KINDS:
             for workload in self.cluster.list(kind, namespace):
                 if workload["metadata"]["name"] in names:
@@ -337,8 +391,10 @@ class Guards:
                 f"Find out why: kubectl -n {namespace} describe {kind} {name}",
             )
 
-    def _check_blast_radius(self, blast_radius: BlastRadius, pods_by_part: Mapping[str, Sequence[Json]]) -> None:
-        """Raise Refusal if the fault hits more than the profile allows.
+    def _check_blast_radius(
+        self, namespace: str, blast_radius: BlastRadius, pods_by_part: Mapping[str, Sequence[Json]]
+    ) -> None:
+        """Raise Refusal if the fault hits more in this namespace than the profile allows.
 
         It may hit only pods of the profile's workloads. A node, or all pods of a workload, also need `destructive`.
         """
@@ -355,13 +411,14 @@ class Guards:
             )
         system_pods = {pod["metadata"]["name"] for pod in chain.from_iterable(pods_by_part.values())}
         if self.parts:
-            for namespace, name in blast_radius.pods:
-                if name not in system_pods:
+            for pod_namespace, name in blast_radius.pods:
+                if pod_namespace == namespace and name not in system_pods:
                     self._reject_foreign_pod(namespace, name)
         if self.destructive:
             return
-        for part_name in _targeted_pods_by_part(pods_by_part, blast_radius):
-            if not any(self._is_stable(pod) and not _is_targeted(pod, blast_radius) for pod in pods_by_part[part_name]):
+        for part_name in _targeted_pods_by_part(namespace, pods_by_part, blast_radius):
+            spared = [pod for pod in pods_by_part[part_name] if not _is_targeted(namespace, pod, blast_radius)]
+            if not any(map(self._is_stable, spared)):
                 raise unsafe_target(
                     f"The fault would leave {part_name} without a healthy pod, and the profile does not allow that.",
                     "To allow it on a test system, remove lacks.destructive from the profile.",
@@ -388,18 +445,18 @@ class Guards:
 
 
 def _targeted_pods_by_part(
-    pods_by_part: Mapping[str, Sequence[Json]], blast_radius: BlastRadius
+    namespace: str, pods_by_part: Mapping[str, Sequence[Json]], blast_radius: BlastRadius
 ) -> dict[str, list[Json]]:
     """Return the pods that the fault targets, by part of the profile. Parts without any are omitted."""
     targeted: dict[str, list[Json]] = {}
     for part_name, pods in pods_by_part.items():
-        if targeted_pods := [pod for pod in pods if _is_targeted(pod, blast_radius)]:
+        if targeted_pods := [pod for pod in pods if _is_targeted(namespace, pod, blast_radius)]:
             targeted[part_name] = targeted_pods
     return targeted
 
 
-def _is_targeted(pod: Json, blast_radius: BlastRadius) -> bool:
-    return pod["metadata"]["name"] in {name for _, name in blast_radius.pods}
+def _is_targeted(namespace: str, pod: Json, blast_radius: BlastRadius) -> bool:
+    return (namespace, pod["metadata"]["name"]) in blast_radius.pods
 
 
 def reject_paused(deployment: Json, namespace: str) -> None:

@@ -70,6 +70,17 @@ def ensure(
     return name
 
 
+def guest_role_name(system_namespace: str) -> str:
+    """Return the name of the janitor's Role in a profile's other namespaces, whose own teams may have one too."""
+    return f"{ROLE_NAME}.{system_namespace}"
+
+
+def grant_guest_role(cluster: Cluster, system_namespace: str, namespace: str, rollout_kinds: Collection[str]) -> None:
+    """Let the janitor revert faults in another namespace of the profile. Raise Skipped or ApiError."""
+    with skip_if_denied("the janitor's Role"):
+        _apply_rbac(cluster, _role(namespace, rollout_kinds, guest_role_name(system_namespace)))
+
+
 def grant_removal_role(cluster: Cluster, removal: intents.ByRemoval) -> None:
     """Grant the janitor a temporary Role to delete one restored backup, and then the Role itself.
 
@@ -156,14 +167,15 @@ def _poll_error(instance: SharedWorkload) -> str:
 def _is_up_to_date(cluster: Cluster, manifest: dict[str, Any]) -> bool:
     """Return whether the janitor's role or binding already exists with the same rules and subjects."""
     kind = f"{manifest['kind'].lower()}s"
-    matches = cluster.list(kind, manifest["metadata"].get("namespace", ""), fields=f"metadata.name={ROLE_NAME}")
+    metadata = manifest["metadata"]
+    matches = cluster.list(kind, metadata.get("namespace", ""), fields=f"metadata.name={metadata['name']}")
     return any(
         existing.get("rules") == manifest.get("rules") and existing.get("subjects") == manifest.get("subjects")
         for existing in matches
     )
 
 
-def _role(namespace: str, rollout_kinds: Collection[str] = ()) -> list[dict[str, Any]]:
+def _role(namespace: str, rollout_kinds: Collection[str] = (), name: str = ROLE_NAME) -> list[dict[str, Any]]:
     """Return the Role and RoleBinding that let the janitor exec into pods, and patch workloads and NetworkPolicies."""
     rules = [
         {"apiGroups": [""], "resources": ["pods"], "verbs": ["get", "list"]},
@@ -178,7 +190,7 @@ def _role(namespace: str, rollout_kinds: Collection[str] = ()) -> list[dict[str,
         rules.append({"apiGroups": [""], "resources": ["pods"], "verbs": ["delete"]})
     if "DaemonSet" in rollout_kinds:
         rules.append({"apiGroups": ["apps"], "resources": ["daemonsets"], "verbs": ["get", "patch"]})
-    return _role_with_binding("Role", rules, namespace=namespace)
+    return _role_with_binding("Role", rules, namespace=namespace, name=name)
 
 
 def _node_reader_role() -> list[dict[str, Any]]:

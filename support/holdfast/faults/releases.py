@@ -54,6 +54,10 @@ class RolloutFault:
         self.defective |= self._has_defective_label
 
     @property
+    def aimed_at(self) -> Sequence[str]:
+        return [self.deployment, *self.other_workloads]
+
+    @property
     def target(self) -> str:
         return f"{self.namespace}/{self._workload_names} ({self.description})"
 

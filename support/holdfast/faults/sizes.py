@@ -40,6 +40,10 @@ class ReplicasSet:
     _change: SpecChange = field(init=False, repr=False, compare=False)
 
     @property
+    def aimed_at(self) -> Sequence[str]:
+        return [self.name]
+
+    @property
     def target(self) -> str:
         return f"{self.namespace}/{self.name} ({self.size} replicas)"
 

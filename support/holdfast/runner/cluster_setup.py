@@ -16,7 +16,7 @@ from holdfast.clusters.base import ClusterProvider
 from holdfast.clusters.existing import EXISTING
 from holdfast.faults import history, janitor
 from holdfast.faults.base import FaultRunner
-from holdfast.faults.guards import Guards
+from holdfast.faults.guards import Guards, SharedPart
 from holdfast.faults.lease import RunLease
 from holdfast.faults.stop import StopMonitor
 from holdfast.kube import ApiError, Cluster
@@ -125,20 +125,17 @@ def open_fault_session(
     not allowed in this cluster or namespace, or if another run is active there.
     """
     guards, lease = create_guards(cluster, profile, run), RunLease(cluster, run)
-    guards.check_cluster_and_namespace(profile.cluster.namespace)
+    for namespace in profile.fault_namespaces:
+        guards.check_cluster_and_namespace(namespace)
     lease.require_no_other_run()
     namespace = profile.cluster.namespace
-    serving: list[str] = []
-    workers: list[str] = []
-    for site in profile.web.values():
-        serving.extend(site.workloads)
-        if site.background:
-            workers.extend(site.background.workers)
-    workloads = map(profile.entry, (*serving, *workers))
-    rollout_kinds = {workload.kind for workload in workloads if not why_cannot_roll_out(cluster, namespace, workload)}
+    rollout_kinds = _rollout_kinds(cluster, profile, namespace)
     janitor_name = janitor.ensure(
         cluster, profile.observer, namespace, limits.observer_ready, node_faults=machines, rollout_kinds=rollout_kinds
     )
+    for other in profile.fault_namespaces:
+        if other != namespace:
+            janitor.grant_guest_role(cluster, namespace, other, _rollout_kinds(cluster, profile, other))
     with skip_if_denied("the run's Lease", NAMESPACE):
         lease.acquire(janitor_name, namespace)
     with contextlib.suppress(ApiError):  # then its first fault notes it
@@ -148,18 +145,34 @@ def open_fault_session(
     return LeasedFaultSession(cluster, runner, lease)
 
 
+def _rollout_kinds(cluster: Cluster, profile: Profile, namespace: str) -> set[str]:
+    """Return the kinds of the websites' workloads and workers that a run may roll out in a namespace."""
+    names: list[str] = []
+    for site in profile.web.values():
+        names.extend(site.workloads)
+        if site.background:
+            names.extend(site.background.workers)
+    workloads = [profile.entry(name) for name in names if profile.namespace_of(name) == namespace]
+    return {workload.kind for workload in workloads if not why_cannot_roll_out(cluster, namespace, workload)}
+
+
 def create_guards(cluster: Cluster, profile: Profile, run: str) -> Guards:
     """Create the safety checks that run before each fault, from the profile's settings."""
     location = profile.cluster
+    shared = {}
+    for name in profile.entries:
+        if opt_in_name := profile.shared_name(name):
+            shared[name] = SharedPart(profile.namespace_of(name), opt_in_name)
     return Guards(
         cluster,
         run,
         location.context,
         location.fingerprint,
         location.fault_label,
-        system=location.namespace,
+        system=profile.home_namespace,
         parts=profile.entries,
         destructive=not profile.lacks.destructive,
         requires_janitor=True,
         allow=profile.allow,
+        shared=shared,
     )

@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 from collections import Counter, deque
 from collections.abc import Callable, Collection, Mapping, Sequence
+from itertools import chain
 
 from holdfast.clusters.choice import ClusterChoice
 from holdfast.clusters.existing import EXISTING
@@ -54,12 +55,13 @@ def plan_lanes(units: Mapping[WorkUnit, str], profiles: Mapping[str, Profile], w
 
     `units` maps each scenario to its profile's name. `width` returns how many may run at once.
     """
-    namespace_counts = Counter(profile.cluster.namespace for profile in profiles.values())
+    namespace_counts = Counter(chain.from_iterable(profile.namespaces for profile in profiles.values()))
     hosts = {name: {store.name for store in profile.external_stores.values()} for name, profile in profiles.items()}
     independent: set[str] = set()
     for name, profile in profiles.items():
         shares_host = any(hosts[name] & hosts[other] for other in hosts if other != name)
-        if namespace_counts[profile.cluster.namespace] == 1 and _shares_nothing(profile) and not shares_host:
+        shares_namespace = any(namespace_counts[namespace] > 1 for namespace in profile.namespaces)
+        if _shares_nothing(profile) and not (shares_namespace or shares_host):
             independent.add(name)
     queues: dict[str, list[WorkUnit]] = {}
     for unit, name in units.items():
@@ -72,7 +74,7 @@ def plan_lanes(units: Mapping[WorkUnit, str], profiles: Mapping[str, Profile], w
 def _shares_nothing(profile: Profile) -> bool:
     """Return whether a profile's system is independent of all others.
 
-    By default that holds only without applications: one may use a store in another namespace, which no profile shows.
+    By default that holds only without applications: one may use a store that its profile does not name.
     """
     if profile.shares_nothing is not None:
         return profile.shares_nothing

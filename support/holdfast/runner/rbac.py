@@ -6,6 +6,7 @@ rbac.yaml divides them into permission groups, such as `faults` or `metrics`.
 from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from dataclasses import replace
 from functools import cache
 from itertools import chain
 from pathlib import Path
@@ -41,6 +42,7 @@ _GROUP_BY_TAG = {
 _WITH_FAULTS = ("crashes", "rollouts", "drains", "node_agent", "uninstall")
 # These change things cluster-wide: printed only with `allow.namespaces`, and an account without them skips.
 CLUSTER_WIDE_GROUPS = ("fences", "clusters")
+_WITHOUT_OPT_IN = (BASE_GROUP, "metrics")  # the only groups for another namespace in which no fault is allowed
 NODE_AGENT_PERMISSION = Permission("create", "pods", NAMESPACE, "exec")  # only the node agent needs it
 _MAX_LISTED = 6  # permissions named in one error; an account that lacks more has no role at all
 _WIDTH = 120  # columns of the printed manifest
@@ -98,17 +100,35 @@ def permissions_in_groups(profile: Profile, groups: Iterable[str]) -> list[Permi
     """Return the RBAC permissions in these groups for a profile, without duplicates."""
     namespaces, restore_targets = _namespaces_by_scope(profile), _restore_targets(profile)
     groups = [group for group in groups if group != RESTORE_GROUP or restore_targets]
-    store_tables = list(chain.from_iterable(store.rbac() for store in profile.stores.values()))
     permissions: list[Permission] = []
     for group in groups:
         for scope, rules in _load_table()[group].items():
             if scope in namespaces:
                 permissions += _expand_rules(rules, namespaces[scope])
-        for table in store_tables:
-            permissions += _expand_rules(table.get(group, {}), namespaces["system"])
+        for namespace in profile.namespaces[1:]:
+            permissions += _other_namespace_permissions(profile, group, namespace)
+        for name, store in profile.stores.items():
+            if group in _WITHOUT_OPT_IN or not profile.why_no_faults_on(name):
+                for table in store.rbac():
+                    permissions += _expand_rules(table.get(group, {}), profile.namespace_of(name))
     if RESTORE_GROUP in groups:
         permissions += _restore_permissions(profile)
     return list(dict.fromkeys(permissions))
+
+
+def _other_namespace_permissions(profile: Profile, group: str, namespace: str) -> Iterator[Permission]:
+    """Yield the permissions of a group in a namespace that an entry of the profile names."""
+    if group not in _WITHOUT_OPT_IN and namespace not in profile.fault_namespaces:
+        return
+    scopes = ["system"]
+    if any(entry.daemonset for entry in profile.entries_in(namespace).values()):
+        scopes.append("daemonsets")
+    for scope in scopes:
+        for permission in _expand_rules(_load_table()[group].get(scope, {}), namespace):
+            if permission.name == janitor.ROLE_NAME:  # that one belongs to the namespace's own team
+                yield replace(permission, name=janitor.guest_role_name(profile.home_namespace))
+            else:
+                yield permission
 
 
 def _expand_rules(rules: Mapping[str, Iterable[str]], namespace: str | None) -> Iterator[Permission]:
@@ -119,18 +139,23 @@ def _expand_rules(rules: Mapping[str, Iterable[str]], namespace: str | None) -> 
                 yield _parse_permission(verb, resource, namespace)
 
 
-def _restore_targets(profile: Profile) -> list[tuple[str, Sequence[str]]]:
-    """Return each namespace that a backup is restored into, with the kinds of custom resource created there."""
-    return list(chain.from_iterable(store.restore_namespaces().items() for store in profile.stores.values()))
+def _restore_targets(profile: Profile) -> list[tuple[str, str, Sequence[str]]]:
+    """Return, for each backup, the store's namespace, that of its copy, and the kinds of custom resource there."""
+    targets = []
+    for name, store in profile.stores.items():
+        if not profile.why_no_faults_on(name):
+            for namespace, custom_kinds in store.restore_namespaces().items():
+                targets.append((profile.namespace_of(name), namespace, custom_kinds))
+    return targets
 
 
 def _restore_permissions(profile: Profile) -> Iterator[Permission]:
     """Yield the permissions that are needed to restore the profile's backups into their namespaces."""
-    for namespace, custom_kinds in _restore_targets(profile):
+    for live_namespace, namespace, custom_kinds in _restore_targets(profile):
         yield from _expand_rules(_load_table()[RESTORE_GROUP]["copies"], namespace)
         for kind in custom_kinds:
             yield from (Permission(verb, kind, namespace) for verb in ("get", "list", "create", "delete"))
-            yield Permission("get", kind, profile.cluster.namespace)
+            yield Permission("get", kind, live_namespace)
 
 
 def require_permissions(cluster: Cluster, profile: Profile, groups: Iterable[str]) -> None:
@@ -200,7 +225,7 @@ def _namespaces_by_scope(profile: Profile) -> dict[str, str | None]:
     namespace = profile.cluster.namespace
     scopes: dict[str, str | None] = {"cluster": None, "system": namespace, "own": NAMESPACE}
     scopes |= {section: namespace for section in ("web", "quota") if getattr(profile, section)}
-    if any(workload.daemonset for workload in profile.entries.values()):
+    if any(workload.daemonset for workload in profile.entries_in(namespace).values()):
         scopes["daemonsets"] = namespace
     if profile.web:
         scopes["web_anywhere"] = None

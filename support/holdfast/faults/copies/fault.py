@@ -42,6 +42,7 @@ class RestoredCopyFault:
     backup_server_objects: Sequence[Json] = ()  # created in the live namespace, to serve a backup from a PVC there
     live_labels: Mapping[str, str] = field(default_factory=dict)  # the labels of the live store's pods, if it has any
     external_addresses: Sequence[str] = ()  # the addresses of a live store outside the cluster
+    aimed_at: Sequence[str] = field(default=(), kw_only=True)  # the workloads of the live store
     kind: str = field(default="copy-restored", init=False)
     seconds: float = field(default=0.0, init=False)
     hits_nothing: bool = field(default=True, init=False)

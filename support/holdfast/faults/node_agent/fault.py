@@ -20,6 +20,7 @@ from holdfast.faults.node_agent.job import ArmedJob, agent_pod_settings
 from holdfast.faults.proof import FaultFailed, wait_for_evidence
 from holdfast.kube import ApiError, Cluster, Json
 from holdfast.kube.rbac import Permission, find_missing_permissions
+from holdfast.kube.references import describe_all, resolve
 from holdfast.observer.install import NAMESPACE
 from holdfast.profiles import Profile
 from holdfast.profiles.observer import ObserverSection
@@ -82,7 +83,7 @@ class AgentFault(ABC):
     @property
     def pod_list_text(self) -> str:
         """The target pods for messages, as "<namespace>/<pod>, <pod>"."""
-        return f"{self.namespace}/{', '.join(self.pods)}"
+        return describe_all(self.pods, self.namespace)
 
     def rights(self) -> Sequence[Permission]:
         return NODE_AGENT_PERMISSIONS
@@ -94,7 +95,8 @@ class AgentFault(ABC):
         """
         self._plans = {}
         for name in self.pods:
-            pod = cluster.get("pods", name, self.namespace)
+            namespace, pod_name = resolve(name, self.namespace)
+            pod = cluster.get("pods", pod_name, namespace)
             if pod.get("status", {}).get("phase") != "Running":
                 raise unsafe_target(f"The pod {name} is not running.", "Wait until the system is healthy.")
             runtime = pod["spec"].get("runtimeClassName", "")

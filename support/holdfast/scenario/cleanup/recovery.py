@@ -70,7 +70,7 @@ class Restarts:
         """Describe each pod that has restarted although no fault hit it, with the reason if that is known."""
         descriptions = []
         for pod in all_pods(system):
-            _, name, count_before = self.before.get(pod.uid, ("", pod.name, 0))
+            _, name, count_before = self.before.get(pod.uid, ("", pod.name_from(system.namespace), 0))
             restarts = pod.restarts - count_before
             if restarts <= 0 or name in self.hit_pods:
                 continue
@@ -84,7 +84,7 @@ class Restarts:
 
     def _describe_liveness_failure(self, system: Installation, pod: Pod) -> str:
         """Describe the failed liveness probe that restarted the pod after the fault. Empty if there was none."""
-        events = failed_probes(system.cluster, system.namespace, pod.uid, "liveness")
+        events = failed_probes(system.cluster, pod.namespace or system.namespace, pod.uid, "liveness")
         messages = [str(event["message"]) for event in events if last_timestamp(event) >= self.since]
         hit_workloads = dict.fromkeys(workload for workload, name, _ in self.before.values() if name in self.hit_pods)
         if not hit_workloads or not any(_RESTART_NOTICE in message for message in messages):
@@ -103,7 +103,7 @@ def count_restarts(system: Installation) -> Restarts:
     counts = {}
     for workload in system.profile.entries:
         for pod in system.parts.pods(workload):
-            counts[pod.uid] = (workload, pod.name, pod.restarts)
+            counts[pod.uid] = (workload, pod.name_from(system.namespace), pod.restarts)
     return Restarts(counts, since=system.cluster.now().strftime("%Y-%m-%dT%H:%M:%S"))
 
 

@@ -7,7 +7,7 @@ from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 
 from holdfast.base.english import the
-from holdfast.base.errors import Broken, Refusal, Unknown, unsafe_target
+from holdfast.base.errors import Broken, ExitCode, Refusal, Skipped, Unknown, unsafe_target
 from holdfast.base.explanation import Advice, Explanation
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
 from holdfast.faults.base import Fault, blast_radius_of
@@ -15,6 +15,7 @@ from holdfast.faults.crashes.sigkill import PodsCrashed
 from holdfast.faults.node_agent.effects import PodsCutOff
 from holdfast.findings.finding import Finding, Stops
 from holdfast.kube import ApiError
+from holdfast.observer import presence
 from holdfast.observer.observer import ObserverError, RespError
 from holdfast.profiles.stores import StoreSection
 from holdfast.scenario.guards.outage_recovery import require_manager_recovery, require_recovery
@@ -50,7 +51,7 @@ _PREDICTIONS = {
 class PassedSafetyChecks:
     """The checks that stores have passed in this scenario. After a fault, a store may be unable to respond again."""
 
-    stops: set[tuple[str, Stops]] = field(default_factory=set)  # with the name of the store's workload
+    stops: set[tuple[str, str, Stops]] = field(default_factory=set)  # with the store's `namespace` and workload
 
 
 def _passed_checks(world: World) -> PassedSafetyChecks:
@@ -73,7 +74,7 @@ def blocking_findings(world: World, store: Workload, stop: Stops) -> list[Findin
         if deadline.over or any(finding.is_lasting for finding in findings):
             return findings
         SYSTEM_CLOCK.sleep(deadline.left(at_most=_POLL_INTERVAL_S))  # a manager may be naming a synchronous replica
-    _passed_checks(world).stops.add((store.entry.name, stop))
+    _passed_checks(world).stops.add((store.entry.kubernetes_namespace, store.entry.name, stop))
     return []
 
 
@@ -106,6 +107,22 @@ def _unsafe_action_error(reason: str, findings: Sequence[Finding], remedy: str) 
     return unsafe_target(explanation, remedy)
 
 
+def require_test_data_allowed(store: Workload) -> None:
+    """Check that holdfast may write directly to a store, if that is in another namespace.
+
+    Raise Skipped without the opt-in, and Refusal while another run tests that namespace: both may use one test table.
+    """
+    system = store.system
+    if not (store.entry.kubernetes_namespace and system.profile.shared_name(store.name)):
+        return
+    if missing_opt_in := system.profile.why_no_test_data_in(store.name):
+        raise Skipped(missing_opt_in)
+    for other in presence.entries(system.cluster):
+        if other.alive and other.run != system.run and system.namespace in other.namespaces:
+            message = f"Another run ({other.run}) is testing the namespace {system.namespace}."
+            raise Refusal(message, "Nothing was written. Wait until it finishes.", ExitCode.IN_THE_WAY)
+
+
 def require_free_space(store: Workload) -> None:
     """Raise Refusal if holdfast's writes would fill a disk or evict keys, unless the profile allows data loss."""
     if store.system.profile.allow.data_loss:
@@ -128,34 +145,41 @@ def require_safe_fault(world: World, fault: Fault, hit: Sequence[Pod], consequen
     The fault need not be aimed at that store: a website's node may also run the store's primary.
     """
     blast_radius = blast_radius_of(fault)
-    pod_names = {pod.name for pod in hit}
+    profile = world.suite.profile
+    pods = [(pod.namespace or profile.cluster.namespace, pod.name) for pod in hit]
     if blast_radius.pods or blast_radius.nodes:
-        pod_names = {name for _, name in blast_radius.pods}
+        pods = list(blast_radius.pods)
     hits_whole_nodes = getattr(fault, "everybody", False) or not blast_radius.pods
     nodes = blast_radius.nodes if hits_whole_nodes else ()
-    for name in world.suite.profile.workloads:
+    for name in profile.workloads:
+        pod_names = _names_in(profile.namespace_of(name), pods)
         if findings := erased_from_application(world, fault, name, pod_names, nodes):
             raise _unsafe_action_error(
                 f'This fault could erase the data of "{name}"', findings, f"{consequence.capitalize()}. {_OPT_IN}"
             )
     if fault.kind not in GENTLE:
-        _protect_stores(world, fault, pod_names, nodes, consequence)
+        _protect_stores(world, fault, pods, nodes, consequence)
+
+
+def _names_in(namespace: str, pods: Iterable[tuple[str, str]]) -> set[str]:
+    """Return the names of those (namespace, name) pairs that are in this namespace."""
+    return {name for pod_namespace, name in pods if pod_namespace == namespace}
 
 
 def _protect_stores(
-    world: World, fault: Fault, pod_names: Collection[str], nodes: Collection[str], consequence: str
+    world: World, fault: Fault, hit: Collection[tuple[str, str]], nodes: Collection[str], consequence: str
 ) -> None:
     """Raise an error if a store's settings make a fault on these pods and nodes unsafe."""
     profile = world.suite.profile
     reader = WorkloadReader(world.installation.cluster, profile)
 
     def hit_among(pods: Iterable[Pod]) -> list[Pod]:
-        return [pod for pod in pods if pod.name in pod_names or pod.node in nodes]
+        return [pod for pod in pods if (pod.namespace, pod.name) in hit or pod.node in nodes]
 
     for name, entry in profile.stores.items():
         members = [] if _hits_sidecar(fault, entry.container) else reader.ready_pods(name)
         hit_members = hit_among(members)
-        require_manager_recovery(reader, name, entry, fault.kind, pod_names)
+        require_manager_recovery(reader, name, entry, fault.kind, _names_in(profile.namespace_of(name), hit))
         companions = list(_companions_with_data(reader, name, entry))
         hit_companions = hit_among(companions)
         if fault.kind in DELETING and 1 < len(hit_companions) == len(companions):
@@ -167,7 +191,7 @@ def _protect_stores(
         if isinstance(store, StoreWorkload):
             require_recovery(store, fault.kind, hit_members)
         for stop in _relevant_stops(fault, reader, name, entry, store, hits_all=hits_all):
-            if (entry.name, stop) in _passed_checks(world).stops:
+            if (entry.kubernetes_namespace, entry.name, stop) in _passed_checks(world).stops:
                 continue
             findings = blocking_findings(world, store, stop)
             applies_to_any_member = stop is Stops.FAULTS or hits_all or hit_companions

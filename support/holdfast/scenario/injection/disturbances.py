@@ -99,7 +99,7 @@ def isolation_fault(
     return PodsCutOff(
         job_settings(system),
         system.namespace,
-        _pod_names(pods),
+        [pod.name_from(system.namespace) for pod in pods],
         seconds,
         f"cut off from the {CutFrom.NETWORK}",
         rules,
@@ -203,7 +203,7 @@ def pods_on(parts: WorkloadReader, names: Collection[str], nodes: Collection[str
                 continue
             pod = read_pod(body)
             if pod.node in nodes and not pod.leaving:
-                pods_by_name[pod.name] = pod
+                pods_by_name[pod.name, pod.namespace] = pod
     return [pods_by_name[name] for name in sorted(pods_by_name)]
 
 
@@ -222,7 +222,7 @@ def report_spared_pods(system: Installation, nodes: Collection[str], hit: Sequen
     for pod in system.cluster.list("pods", system.namespace):
         if pod["spec"].get("nodeName") in nodes and is_ready(pod):
             ready_names.add(pod["metadata"]["name"])
-    spared = sorted(ready_names.difference(_pod_names(hit)))
+    spared = sorted(ready_names.difference(pod.name_from(system.namespace) for pod in hit))
     if not spared:
         return
     listed = ", ".join(spared[:_MAX_LISTED_PODS])
@@ -309,7 +309,8 @@ def _workload_addresses(workload: Workload, excluded: Sequence[Pod]) -> list[str
         if service["metadata"]["name"] in services:
             addresses.update(_cluster_ips(service))
 
-    excluded_bodies = [body for body in bodies if body["metadata"]["name"] in _pod_names(excluded)]
+    excluded_names = {pod.name_from(system.namespace) for pod in excluded}
+    excluded_bodies = [body for body in bodies if body["metadata"]["name"] in excluded_names]
     return sorted(addresses - _pod_addresses(excluded_bodies))
 
 
@@ -348,7 +349,7 @@ def _external_endpoints(system: InstallationView, store: External) -> list[_Endp
 
 def _verification_addresses(workload: Workload, excluded: Sequence[Pod]) -> list[Witness]:
     """Return addresses of the workload's other ready pods, to verify a partition. Raise Unknown if there are none."""
-    excluded_names = _pod_names(excluded)
+    excluded_names = [pod.name_from(workload.system.namespace) for pod in excluded]
     others = [pod for pod in workload.ready_pods() if pod.name not in excluded_names]
     if not others:
         raise Unknown(

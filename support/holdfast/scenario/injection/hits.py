@@ -23,6 +23,7 @@ from holdfast.faults.releases import RolloutFault
 from holdfast.faults.sizes import ReplicasSet
 from holdfast.kube.lookups import find
 from holdfast.kube.workloads import ZONE
+from holdfast.profiles import Profile
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import Workload
 from holdfast.scenario.world import World
@@ -91,6 +92,15 @@ class Hit:
             return self.of(system)
         except ValueError as error:  # a profile raises this if it has no website or autoscaler
             raise Unknown(str(error)) from error
+
+    def missing_opt_in(self, profile: Profile) -> str:
+        """Return why the guards would skip this resolved fault for its targets in other namespaces, or "".
+
+        For a node, that depends on where the pods are when the fault begins, so it is not predicted.
+        """
+        if self.whom in (*NODE_TARGETS, Whom.OTHER):
+            return ""
+        return next(filter(None, map(profile.why_no_faults_on, self.entries)), "")
 
     def resolve(self, world: World) -> Hit:
         """Return a copy of this description of a planned fault, with the names of the target workloads filled in.
@@ -255,12 +265,12 @@ def _why_pods_not_covered(hit: Hit, blast_radius: BlastRadius, system: Installat
         return f"the fault hits {len(blast_radius.pods)} pods, not {max_pods}"
     declared_pods: set[tuple[str, str]] = set()
     for entry in hit.entries:
-        declared_pods.update((system.namespace, pod.name) for pod in system.parts.pods(entry))
+        declared_pods.update((system.profile.namespace_of(entry), pod.name) for pod in system.parts.pods(entry))
     for namespace, name in blast_radius.pods:
         if (namespace, name) in declared_pods:
             continue
         # A pod that was terminating when the step chose it may be gone by now, which is harmless.
-        if namespace != system.namespace or find(system.cluster, "pods", name, namespace):
+        if namespace not in system.profile.namespaces or find(system.cluster, "pods", name, namespace):
             return f"{name} is not a pod of {' or '.join(hit.entries)}"
     return ""
 
@@ -292,9 +302,9 @@ def _why_nodes_not_covered(hit: Hit, blast_radius: BlastRadius, system: Installa
 def _nodes_reached(blast_radius: BlastRadius, system: Installation) -> set[str]:
     """Return the nodes that a fault names, and the nodes of the pods that it names."""
     nodes = set(blast_radius.nodes)
-    if blast_radius.pods:
-        for pod in system.cluster.list("pods", system.namespace):
-            if (system.namespace, pod["metadata"]["name"]) in blast_radius.pods:
+    for namespace in {namespace for namespace, _ in blast_radius.pods}:
+        for pod in system.cluster.list("pods", namespace):
+            if (namespace, pod["metadata"]["name"]) in blast_radius.pods:
                 nodes.add(pod["spec"].get("nodeName", ""))
     return nodes
 
@@ -314,7 +324,8 @@ def _why_workloads_not_covered(hit: Hit, fault: Fault, system: Installation) -> 
         return ""
     declared: set[str] = set()
     for entry in hit.entries:
-        declared.update(system.profile.entry(entry).names)
+        if system.profile.namespace_of(entry) == fault.namespace:
+            declared.update(system.profile.entry(entry).names)
     for name in changed:
         if name not in declared:
             return f"{name} does not belong to {' or '.join(hit.entries)}"

@@ -63,6 +63,9 @@ def injector(world: World) -> Injector:
         return world.things.get(Injector)
     preconditions.require_disruptive_tag(world)
     system = world.installation
+    for hit in get_declared_hits(world).hits or ():  # saves the preparation of a fault that the guards would skip
+        if not hit.only and (reason := hit.missing_opt_in(system.profile)):
+            raise Skipped(reason)
     runner = world.suite.faults().runner
     preconditions.require_healthy_system(world, runner)
     created = Injector(world, runner, count_restarts(system), read_autoscaled_replicas(system), snapshot_config(system))
@@ -132,6 +135,7 @@ class Injector:
         - `calm`: the seconds for which the platform must stay healthy afterwards, in place of the default.
         """
         get_declared_hits(self.world).require_covers(fault, self.system)
+        self.runner.check_other_namespaces(fault)  # first: no opt-in for data loss would allow such a fault
         safety.require_safe_fault(self.world, fault, hit, not_injected_clause(self.world))
         runs = [*_admit_in_other_streams(self.world), *guard_of(self.world).admit_fault(runs)]
 
@@ -210,7 +214,7 @@ class Injector:
         self.stable_period_s = max(
             self.stable_period_s, stable_s or _stable_seconds_after(fault, self.system.stable_period_s)
         )
-        self.restarts.hit_pods |= {pod.name for pod in hit}
+        self.restarts.hit_pods |= {pod.name_from(self.system.namespace) for pod in hit}
         # Clean-ups run in reverse order. So faults end first, then recovery is checked, and then test data is removed.
         self.world.clean_ups.add_or_replace(
             "verify that the system has fully recovered", self._require_recovery_at_clean_up

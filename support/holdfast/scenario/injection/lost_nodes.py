@@ -45,7 +45,11 @@ def simulated_node_loss_fault(
     """
     system = world.installation
     pods = disturbances.system_pods_on(world, nodes)
-    bodies = {pod.name: system.cluster.get("pods", pod.name, system.namespace) for pod in pods}
+    bodies = {}
+    for pod in pods:
+        bodies[pod.name_from(system.namespace)] = system.cluster.get(
+            "pods", pod.name, pod.namespace or system.namespace
+        )
     _require_readiness_probes(system, bodies)
 
     reachable: list[str] = []
@@ -70,7 +74,7 @@ def _require_readiness_probes(system: Installation, bodies: Mapping[str, Json]) 
     website_pods: set[str] = set()
     for site in system.profile.web.values():
         for workload in site.workloads:
-            website_pods.update(pod.name for pod in system.parts.pods(workload))
+            website_pods.update(pod.name_from(system.namespace) for pod in system.parts.pods(workload))
     for name in sorted(website_pods & bodies.keys()):
         if _seconds_until_unready(bodies[name]) > _NODE_NOT_READY_S:
             raise Skipped(

@@ -6,13 +6,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from datetime import datetime
 from typing import Protocol
 
 from holdfast.base.english import the
-from holdfast.base.errors import Unknown
+from holdfast.base.errors import Skipped, Unknown
 from holdfast.base.hosts import with_port
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Deadline
@@ -30,6 +30,7 @@ from holdfast.faults.sizes import ScaledDown
 from holdfast.findings import rules
 from holdfast.findings.finding import Finding, Stops
 from holdfast.kube import Cluster, Json, NotFound
+from holdfast.kube.references import reference_to
 from holdfast.kube.workloads import (
     crash_looping,
     desired_pod_count,
@@ -240,7 +241,7 @@ def simultaneous_loss(pods_by_workload: Mapping[Workload, Sequence[Pod]], loss: 
         if not pods:
             raise Unknown(f"{the(workload.name)} has no ready pod")
         crashes.extend(ProcessesKilled(workload.place(pod), workload.processes) for pod in pods)
-    namespace = crashes[0].namespace
+    namespace = only_namespace(crash.namespace for crash in crashes)
     pod_names = list(dict.fromkeys(crash.place.pod for crash in crashes))
     match loss:
         case PodLoss.CRASH:
@@ -249,6 +250,14 @@ def simultaneous_loss(pods_by_workload: Mapping[Workload, Sequence[Pod]], loss: 
             return PodsKilled(namespace, pod_names)
         case PodLoss.SHUTDOWN:
             return PodsDeleted(namespace, pod_names)
+
+
+def only_namespace(namespaces: Iterable[str]) -> str:
+    """Return the namespace of pods that one fault is to stop. Raise Skipped if they are in several."""
+    distinct = sorted(set(namespaces))
+    if len(distinct) > 1:
+        raise Skipped(f"holdfast cannot stop pods in several namespaces at the same moment ({', '.join(distinct)})")
+    return distinct[0]
 
 
 class InstallationView(Protocol):
@@ -299,6 +308,10 @@ class Pod:
     last_end: str = ""  # how a container ended before its last restart; empty if none has
     ready_since: str = ""  # a Kubernetes timestamp; empty if it is not ready
     namespace: str = ""
+
+    def name_from(self, namespace: str) -> str:
+        """Return the pod's name if it is in this namespace, and otherwise <its namespace>/<name>."""
+        return reference_to(self.namespace, self.name, namespace)
 
     def __str__(self) -> str:
         if self.ready:

@@ -147,7 +147,8 @@ class InClusterMysql(
         if problems := super().try_out():
             return problems
         view = self.fetch_view()
-        table.MysqlTestTable(self.client, view.members)  # only checks that the table could be created
+        if not self.system.profile.why_no_test_data_in(self.name):
+            table.MysqlTestTable(self.client, view.members)  # only checks that the table could be created
         return list(filter(None, (self._check_write_endpoint(endpoint, view) for endpoint in self.entry.ways)))
 
     def _check_write_endpoint(self, endpoint: WriteEndpoint, view: MysqlView) -> str:

@@ -45,7 +45,7 @@ def read_latest(system: Installation) -> LatestBackup:
     if backup is None:
         raise Unknown(f"the profile names no backup CronJob for the {postgres_of(system).name}; set the key `backup`")
     max_age = timedelta(hours=backup.at_most_hours)
-    if not (cronjob := find(system.cluster, "cronjobs", backup.cronjob, system.namespace)):
+    if not (cronjob := find(system.cluster, "cronjobs", backup.cronjob, postgres_of(system).system.namespace)):
         return LatestBackup(backup.cronjob, None, max_age, missing=True)
     last_success = cronjob.get("status", {}).get("lastSuccessfulTime")
     age = system.cluster.now() - datetime.fromisoformat(last_success) if last_success else None

@@ -67,7 +67,8 @@ class PostgresStore(Postgres, ReadsMembers, RemovesTestData, ReportsOtherRisks, 
 
     def _require_table_privileges(self) -> None:
         """Check, without writing, that the account can create the test table, and raise an error if it cannot."""
-        self.ledger_table.require_create_privilege(self.name, self.account)
+        if not self.system.profile.why_no_test_data_in(self.name):
+            self.ledger_table.require_create_privilege(self.name, self.account)
 
     def other_risks(self) -> Sequence[str]:
         """Return the findings about replication slots and backups."""

@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from holdfast.base.errors import Unknown
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.clients.sql import SqlClient, SqlError
+from holdfast.scenario.guards.safety import require_test_data_allowed
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import Pod
 from holdfast.scenario.world import World
@@ -41,6 +42,7 @@ class WriteAttempts:
 
 def try_to_write_to_followers(system: Installation) -> WriteAttempts:
     """Try one write to the test table directly on each replica, and return the results."""
+    require_test_data_allowed(postgres_of(system))
     client: SqlClient = system.direct_sql
     ledger, write = f"hf:{system.run}:refusal", _WRITE.format(table=postgres_of(system).table)
 

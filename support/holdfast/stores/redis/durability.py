@@ -13,7 +13,7 @@ from holdfast.base.waiting import SYSTEM_CLOCK, is_cluster_connection_error
 from holdfast.failover.health_checks import reject_data_loss_risk
 from holdfast.observer.observer import ObserverError, RespError
 from holdfast.report.attach import attach_table
-from holdfast.scenario.guards.safety import require_free_space
+from holdfast.scenario.guards.safety import require_free_space, require_test_data_allowed
 from holdfast.scenario.injection.injector import injector
 from holdfast.scenario.inspections.comparison import Comparison
 from holdfast.scenario.platform.installation import Installation
@@ -163,6 +163,7 @@ class ServerLosses:
 def store_test_value(world: World) -> StoredValue:
     """Write a test value to the master, and wait until every server has it. Raise Broken on timeout."""
     redis = redis_of(world.installation)
+    require_test_data_allowed(redis)
     require_free_space(redis)
     name = redis.key(f"{new_ledger(redis.system)}:kept:000000")  # in the format that `holdfast uninstall` looks for
     leftover_record = redis.record_leftover_keys()

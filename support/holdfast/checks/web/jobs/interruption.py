@@ -20,7 +20,7 @@ from holdfast.report.caveats import attach_caveat
 from holdfast.scenario.injection.hits import Hit, Whom
 from holdfast.scenario.injection.injector import injector, warm_up
 from holdfast.scenario.platform.installation import Installation
-from holdfast.scenario.platform.workloads import Pod
+from holdfast.scenario.platform.workloads import Pod, only_namespace
 from holdfast.scenario.world import World
 
 _JOB_START_MARGIN_S = 3.0  # beyond the pause between two jobs, until the next one runs
@@ -77,14 +77,13 @@ class _RunningJobsMarker:
 def kill_workers(world: World) -> WorkerInterruption:
     """Kill all workers at once, because a website seldom reveals which of them is running a job."""
     jobs, system = world.things.get(JobTracker), world.installation
+    namespace = only_namespace(map(system.profile.namespace_of, jobs.background.workers))
     warm_up(world)
     pods: list[Pod] = []
     for name in jobs.background.workers:
         pods.extend(system.parts.ready_pods(name))
     marker = _RunningJobsMarker(jobs)
-    injector(world).inject_once(
-        PodsKilled(system.namespace, [pod.name for pod in pods]), pods, [marker, jobs.traffic.run]
-    )
+    injector(world).inject_once(PodsKilled(namespace, [pod.name for pod in pods]), pods, [marker, jobs.traffic.run])
     return WorkerInterruption(SYSTEM_CLOCK.now(), [job for job in marker.running if job.undone >= marker.marks[-1]])
 
 

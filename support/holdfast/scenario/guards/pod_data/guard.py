@@ -46,7 +46,7 @@ def data_at_risk(world: World, name: str) -> list[Finding]:
         return []
     assessed = _findings_cache(world)
     if name not in assessed.findings:
-        data = _create_assessor(world).assess(name)
+        data = _create_assessor(world, profile.namespace_of(name)).assess(name)
         assessed.findings[name] = data.at_risk
         for pod in sorted(data.unfinished_pods):
             attach_caveat(f"The search for database files in {pod} did not finish, so it may have missed some.")
@@ -98,17 +98,16 @@ def restart_erases_store(fault: Fault, store: Workload, pod: Json) -> bool:
 def _resizes_or_releases(world: World, fault: Fault, name: str) -> bool:
     """Return whether the fault replaces or removes the named workload's pods by a rollout, scaling or autoscaling."""
     entry = world.suite.profile.workloads[name]
-    if isinstance(fault, RolloutFault):
-        return fault.deployment in entry.names
-    if isinstance(fault, ReplicasSet):
-        return fault.name in entry.names
+    if isinstance(fault, RolloutFault | ReplicasSet):
+        is_beside = fault.namespace == world.suite.profile.namespace_of(name)
+        return is_beside and any(workload in entry.names for workload in fault.aimed_at)
     if fault.kind == LOAD_FAULT_KIND and entry.autoscaler:  # after a load spike, the autoscaler may remove any pod
         return any(name in site.workloads for site in world.installation.profile.web.values())
     return False
 
 
-def _create_assessor(world: World) -> PodDataAssessor:
-    """Create the object that searches the live cluster's pods for data on ephemeral storage."""
+def _create_assessor(world: World, namespace: str) -> PodDataAssessor:
+    """Create the object that searches the pods of a namespace for data on ephemeral storage."""
     cluster = world.installation.cluster
     profile = world.suite.profile
     reader = WorkloadReader(cluster, profile)
@@ -123,8 +122,8 @@ def _create_assessor(world: World) -> PodDataAssessor:
     @cache
     def read_data(kind: str, name: str) -> Mapping[str, str]:
         try:
-            return cluster.get(kind, name, reader.namespace).get("data") or {}
+            return cluster.get(kind, name, namespace).get("data") or {}
         except (Forbidden, NotFound):
             return {}
 
-    return PodDataAssessor(reader.namespace, application, read_data, cluster, profile)
+    return PodDataAssessor(namespace, application, read_data, cluster, profile)

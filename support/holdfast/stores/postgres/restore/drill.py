@@ -90,7 +90,7 @@ def preflight_problems(database: PostgresBase) -> list[str]:
     If there is one, the backup's findings are included, because the command then does not list them itself.
     """
     try:
-        if database.entry.restore:
+        if database.entry.restore and not database.system.profile.why_no_faults_on(database.name):
             run_preflight_checks(database)
     except Refusal as refusal:
         return [f"restore: {refusal}", *(f"restore: {finding.line}" for finding in risks(database))]
@@ -357,6 +357,7 @@ def _copy_fault(database: PostgresBase, plan: CopyPlan) -> RestoredCopyFault:
         plan.lent,
         live_labels,
         external_addresses,
+        aimed_at=database.entry.names,
     )
 
 

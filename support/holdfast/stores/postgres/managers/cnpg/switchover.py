@@ -29,6 +29,10 @@ class CnpgSwitchover(NothingToRevert):
     why: str = field(default="a switchover is not reverted, because any member may be the primary", init=False)
 
     @property
+    def aimed_at(self) -> Sequence[str]:
+        return [self.leader]
+
+    @property
     def target(self) -> str:
         return f"leader {self.leader} to {self.candidate}"
 

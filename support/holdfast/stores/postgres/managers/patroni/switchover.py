@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 
 from hamcrest import equal_to, not_
@@ -48,6 +48,10 @@ class PatroniSwitchover(ExecFault, NothingToRevert):
     read_primary: Callable[[], str] = field(kw_only=True)
     kind: str = field(default="database-switchover", init=False)
     why: str = field(default="a switchover is not reverted, because any member may be the primary", init=False)
+
+    @property
+    def aimed_at(self) -> Sequence[str]:
+        return [self.leader]
 
     @property
     def target(self) -> str:
