@@ -16,7 +16,7 @@ from bisect import bisect_left, bisect_right
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass
 from http import HTTPStatus
-from itertools import product
+from itertools import product, zip_longest
 from math import inf
 from statistics import median
 
@@ -31,6 +31,9 @@ _CLEAN_STREAK = 8  # after this many successes in a row at the lowest rate, the 
 _BACKOFF_DELAY_S = 5.0  # how long an overload lasts before the observer lowers the rate
 _MAX_SHEDDING_S = 0.5  # an overloaded target without a queue stops failing this soon at the lowest rate
 _MAX_UNSERVED_S = 1.0  # even while overloaded, such a target serves some request within this time
+_LONG_WAIT_S = 0.8  # a shorter queue makes neither a request nor a kubelet probe time out, which takes 1 s at least
+_MAX_STALL_SPREAD = 0.5  # after a stall, the waiting requests are answered in this share of the time of their arrival
+_RECOVERED_S = 10.0  # an overload is over once the target has served the planned rate for this long
 
 _BURST_MIN_FAILURES = 3
 _BURST_MIN_SHARE = 0.1
@@ -91,13 +94,15 @@ def latency_at_lowest_rate(attempts: Sequence[Attempt], phases: Sequence[SlowPha
     """Return the target's latency under minimal load, or infinity if nothing shows that load slows it down.
 
     `phases` are the periods in which the observer backed off. Only those count that directly followed a rise in the
-    request rate. The result is the lowest median latency at the end of any of them.
+    request rate, and were no outage. The result is the lowest median latency at the end of any of them.
     """
-    successes = sorted((attempt for attempt in attempts if attempt.ok), key=start_time)
+    finished = sorted((attempt for attempt in attempts if attempt.finished), key=start_time)
+    successes = [attempt for attempt in finished if attempt.ok]
     lowest = inf
-    for phase in phases:
+    for experiment in _evaluate_phases(finished, phases):
+        phase = experiment.phase
         last_successes = _started_between(successes, phase.start, phase.end)[-_CLEAN_STREAK:]
-        if phase.rate_raised_at is not None and last_successes:
+        if phase.rate_raised_at is not None and last_successes and not experiment.is_outage:
             lowest = min(lowest, median(success.seconds for success in last_successes))
     return lowest
 
@@ -134,6 +139,8 @@ class _BackoffExperiment:
     phase: SlowPhase
     is_outage: bool  # whether requests failed in a way that overload cannot explain
     relapsed: bool  # whether requests began to fail at the lowest rate
+    had_failures: bool  # before this phase
+    had_queue: bool  # before this phase
     final_streak: int
     trouble_at_full_rate: float  # the share of failed or late requests since the rate was raised before this phase
 
@@ -146,13 +153,22 @@ class _BackoffExperiment:
 def _evaluate_phases(attempts: Sequence[Attempt], phases: Sequence[SlowPhase]) -> list[_BackoffExperiment]:
     """Evaluate, for each period at the lowest request rate, whether the lower load ended the failures."""
     best_latency = min((attempt.seconds for attempt in attempts if attempt.ok), default=inf)
-    return [_evaluate_phase(attempts, phase, late_threshold_s(best_latency)) for phase in phases]
+    experiments = []
+    for phase in phases:
+        # A queue that an earlier slow phase has drained explains nothing.
+        earlier_ends = [other.end for other in phases if other.end < phase.start]
+        since = max([phase.start - _BACKOFF_DELAY_S, *earlier_ends])
+        experiments.append(_evaluate_phase(attempts, phase, since, late_threshold_s(best_latency)))
+    return experiments
 
 
-def _evaluate_phase(attempts: Sequence[Attempt], phase: SlowPhase, late_after_s: float) -> _BackoffExperiment:
+def _evaluate_phase(
+    attempts: Sequence[Attempt], phase: SlowPhase, since: float, late_after_s: float
+) -> _BackoffExperiment:
     """Evaluate whether the failures stopped during `phase`, a period in which the observer lowered its request rate.
 
     If they did, the cause may be overload rather than an outage. A response slower than `late_after_s` counts as late.
+    The requests from `since` on show what has led to the phase.
     """
     relapsed = False
     last_failure = phase.start
@@ -167,20 +183,31 @@ def _evaluate_phase(attempts: Sequence[Attempt], phase: SlowPhase, late_after_s:
             streak = punctual_streak = 0
     kept_failing_s = last_failure - phase.start
 
-    before_phase = _started_between(attempts, phase.start - _BACKOFF_DELAY_S, phase.start)
-    has_queue = any(attempt.ok and attempt.seconds > late_after_s for attempt in before_phase)
-    if has_queue:
-        is_outage = kept_failing_s > QUEUE_DRAIN_S
+    before_phase = _started_between(attempts, since, phase.start)
+    late = [attempt for attempt in before_phase if attempt.ok and attempt.seconds > late_after_s]
+    longest_wait_s = max((attempt.seconds for attempt in late), default=0.0)
+    if longest_wait_s >= _LONG_WAIT_S:
+        is_outage = kept_failing_s > QUEUE_DRAIN_S or _is_stall(late)
     else:
         just_before = _started_between(before_phase, phase.start - _MAX_UNSERVED_S, phase.start)
-        is_outage = kept_failing_s > _MAX_SHEDDING_S or not any(attempt.ok for attempt in just_before)
+        is_outage = kept_failing_s > _MAX_SHEDDING_S + longest_wait_s or not any(attempt.ok for attempt in just_before)
+    had_failures = not all(attempt.ok for attempt in before_phase)
 
     trouble_at_full_rate = 0.0
     if phase.rate_raised_at is not None:
         trouble_at_full_rate = _trouble_share(
             _started_between(attempts, phase.rate_raised_at, phase.start), late_after_s
         )
-    return _BackoffExperiment(phase, is_outage, relapsed, streak, trouble_at_full_rate)
+    return _BackoffExperiment(phase, is_outage, relapsed, had_failures, bool(late), streak, trouble_at_full_rate)
+
+
+def _is_stall(late: Sequence[Attempt]) -> bool:
+    """Return whether these late responses came all at once, as when a lock is released.
+
+    An overloaded target answers more slowly than the requests arrive. One that answers far faster has capacity left.
+    """
+    ends = [attempt.end for attempt in late]
+    return max(ends) - min(ends) < _MAX_STALL_SPREAD * (late[-1].start - late[0].start)
 
 
 def _trouble_share(attempts: Sequence[Attempt], late_after_s: float) -> float:
@@ -197,25 +224,62 @@ def _find_overloads(attempts: Sequence[Attempt], phases: Sequence[SlowPhase]) ->
     """Yield the periods in which holdfast's own traffic overloaded the service.
 
     `phases` are the periods in which holdfast lowered its request rate. Overload is proved if failures came back at the
-    full rate, stopped at the low rate, and never began at the low rate. From then on, all time counts as overload,
-    except for real outages.
+    full rate, stopped at the low rate, and never began at the low rate. It lasts until a real outage, or until the
+    target has recovered. Trouble after that must again come back with the rate.
     """
     experiments = _evaluate_phases(attempts, phases)
-    helpful = [experiment for experiment in experiments if experiment.helped]
-    trouble_share = max((experiment.trouble_at_full_rate for experiment in helpful), default=0.0)
-    expected_failures = trouble_share * sum(experiment.final_streak for experiment in helpful)
-    if expected_failures < _MIN_EXPECTED_FAILURES or any(experiment.relapsed for experiment in experiments):
+    if not _proves_overload(experiments):
         return
 
-    overload_start = None
-    for index, experiment in enumerate(experiments):
-        if overload_start is None and experiment.helped:
-            overload_start = _overload_start(attempts, experiment.phase)
-        elif overload_start is not None and experiment.is_outage:
-            yield overload_start, phases[index - 1].end
-            overload_start = None
-    if overload_start is not None:
-        yield overload_start, inf
+    for episode, end in _episodes(attempts, experiments):
+        if not any(experiment.trouble_at_full_rate for experiment in episode):
+            continue
+        if any(experiment.had_failures for experiment in episode):
+            yield _overload_start(attempts, episode[0].phase), end
+        else:  # our load has only caused queues, so it explains no failure at a time without one
+            for experiment in episode:
+                yield _overload_start(attempts, experiment.phase), experiment.phase.end
+
+
+def _episodes(
+    attempts: Sequence[Attempt], experiments: Sequence[_BackoffExperiment]
+) -> Iterator[tuple[list[_BackoffExperiment], float]]:
+    """Yield each series of slow phases that neither an outage nor a recovery interrupts, and the time of its end."""
+    episode: list[_BackoffExperiment] = []
+    for experiment, following in zip_longest(experiments, experiments[1:]):
+        if not episode and not experiment.helped:
+            continue
+        episode.append(experiment)
+        if following and following.is_outage:
+            end = experiment.phase.end
+        else:
+            next_start = following.phase.start if following else inf
+            end = _recovery_time(_started_between(attempts, experiment.phase.end, next_start))
+        if end < inf or not following:
+            yield episode, end
+            episode = []
+
+
+def _proves_overload(experiments: Sequence[_BackoffExperiment]) -> bool:
+    """Return whether the same kind of trouble has come and gone with the rate, more clearly than by chance."""
+    helpful = [experiment for experiment in experiments if experiment.helped]
+    # Without a queue to explain them, failures that have stopped only once may have stopped by themselves.
+    if sum(experiment.had_failures for experiment in helpful) < 2:
+        helpful = [experiment for experiment in helpful if experiment.had_queue]
+    trouble_share = max((experiment.trouble_at_full_rate for experiment in helpful), default=0.0)
+    expected_failures = trouble_share * sum(experiment.final_streak for experiment in helpful)
+    return expected_failures >= _MIN_EXPECTED_FAILURES and not any(experiment.relapsed for experiment in experiments)
+
+
+def _recovery_time(attempts: Sequence[Attempt]) -> float:
+    """Return when the target had served the planned rate for a while without a failure, or infinity if it never did."""
+    healthy_since = inf
+    for attempt in attempts:
+        is_healthy = attempt.ok and not attempt.slot
+        healthy_since = min(healthy_since, attempt.start) if is_healthy else inf
+        if attempt.start - healthy_since >= _RECOVERED_S:
+            return attempt.start
+    return inf
 
 
 def _overload_start(attempts: Sequence[Attempt], phase: SlowPhase) -> float:

@@ -13,11 +13,12 @@ from holdfast.scenario.traffic import Traffic
 from holdfast.scenario.traffic.response_times import describe_lowered_rate
 from holdfast.verdicts.attempts import Attempt, measure_unobserved_time
 from holdfast.verdicts.downtime import Moment
-from holdfast.verdicts.own_load import find_self_inflicted_failures
+from holdfast.verdicts.own_load import find_self_inflicted_failures, latency_at_lowest_rate
 from holdfast.verdicts.verdict import measure
 from support.tests.controls import customers
 from support.tests.explained import raises_explained
 from support.tests.observer.simulated import (
+    BUSY,
     FAULT,
     OK,
     PAGE,
@@ -128,6 +129,53 @@ def test_an_outage_that_ends_during_a_backoff_still_counts(seconds, result):
     assert statistics(journal).percent_failed == pytest.approx(100 * seconds / (seconds + 25), rel=0.3)
     assert not served.has_error_rate_at_most(5).matches(statistics(journal))
     assert rate(journal, FAULT + seconds + 10, FAULT + seconds + 25) == pytest.approx(50, abs=1)
+
+
+def on_a_busy_host(seconds, trouble):
+    """Simulate a slow moment, and `trouble` just after the rate is raised again. It gets the seconds that remain."""
+    start = FAULT + 4
+
+    def target(now):
+        if start <= now < start + seconds:
+            return trouble(start + seconds - now)
+        return 1.1 if FAULT <= now < FAULT + 1.3 else 0.005, OK
+
+    journal = simulate(target, start + seconds + 12, 20)
+    assert any(phase.rate_raised_at for phase in journal.slow_phases)
+    return journal
+
+
+def locked_table(remaining_s):
+    return remaining_s + 0.005, OK
+
+
+@pytest.mark.parametrize("seconds", [5.5, 12, 30])
+@pytest.mark.parametrize("trouble", ["no pods", "a locked table", "a bad pod"])
+def test_trouble_just_after_a_slow_moment_is_no_overload(trouble, seconds):
+    pods = itertools.cycle([OK, OK, BUSY])
+    troubles = {
+        "no pods": lambda _: (0.002, REFUSED),
+        "a locked table": locked_table,
+        "a bad pod": lambda _: (0.005, next(pods)),
+    }
+    journal = on_a_busy_host(seconds, troubles[trouble])
+    assert not find_self_inflicted_failures(journal, FAULT)
+    assert not served.has_error_rate_at_most(0).matches(statistics(journal))
+    assert not journal.emergency_stop
+    assert max(later.start - earlier.start for earlier, later in itertools.pairwise(journal.attempts())) < 1.1
+
+
+def test_the_wait_for_a_lock_is_not_blamed_on_the_rate():
+    journal = on_a_busy_host(4, locked_table)
+    assert latency_at_lowest_rate(journal.attempts(), journal.slow_phases) == float("inf")
+
+
+@pytest.mark.parametrize(("kind", "start"), [(Queue, 30), (LoadSheddingServer, 55)])
+def test_an_overload_that_is_over_excuses_no_later_failure(kind, start):
+    server = kind(capacity_during_fault(30, until=FAULT + 7))
+    journal = simulate(lambda now: (0.005, BUSY) if start <= now < start + 0.2 else server(now), start + 5)
+    assert any(phase.rate_raised_at for phase in journal.slow_phases)
+    assert not served.has_error_rate_at_most(0).matches(statistics(journal))
 
 
 def test_a_long_outage_is_red_although_the_target_is_overloaded_afterwards():
