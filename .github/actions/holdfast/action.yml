@@ -1,8 +1,26 @@
 name: holdfast
-description: Runs `holdfast test`, keeps its history, writes the job summary and uploads the report.
+description: Runs `holdfast test` or `holdfast watch`, keeps its history, writes the job summary and uploads the report.
 inputs:
   args:
-    description: Arguments of `holdfast test`, quoted as in a shell. Nothing is expanded.
+    description: Options of `holdfast test` or `holdfast watch`, quoted as in a shell. Nothing is expanded.
+    default: ""
+  watch:
+    description: One command to run under `holdfast watch`, quoted as in a shell. Nothing is expanded.
+    default: none
+  watch-command:
+    description: In place of `watch`, the name of one of the profile's `commands`.
+    default: none
+  watch-for:
+    description: In place of `watch`, how long to watch a change that something else makes, such as `20m`.
+    default: none
+  max-downtime:
+    description: For a watch, the longest downtime, such as `0s`.
+    default: ""
+  max-failed:
+    description: For a watch, how many requests may fail, such as `0` or `0.5%`.
+    default: ""
+  max-latency:
+    description: For a watch, the limit for the 95th percentile of the latency, such as `500ms`.
     default: ""
   kubeconfig:
     description: The text of a kubeconfig, from a secret. `none` uses the job's own, such as after a cloud login.
@@ -24,8 +42,14 @@ inputs:
     default: "false"
 outputs:
   exit-code:
-    description: The exit code of `holdfast test`.
+    description: The exit code of holdfast.
     value: ${{ steps.finish.outputs.exit-code }}
+  verdict:
+    description: "`kept`, `broken` or `inconclusive`, whatever the command's exit code. Empty if nothing was judged."
+    value: ${{ steps.finish.outputs.verdict }}
+  command-exit-code:
+    description: The exit code of the watched command. Empty if it was not run, or has not ended.
+    value: ${{ steps.finish.outputs.command-exit-code }}
   reports:
     description: The folder with index.html, results.json, metrics.prom and the JUnit file.
     value: ${{ steps.install.outputs.reports }}
@@ -50,12 +74,18 @@ runs:
         key: holdfast/${{ steps.install.outputs.name }}/${{ github.run_id }}/${{ github.run_attempt }}
         restore-keys: holdfast/${{ steps.install.outputs.name }}/
     - id: test
-      name: holdfast test
+      name: Run holdfast
       shell: bash
       working-directory: ${{ inputs.working-directory }}
       env:
         INPUT_HOME: ${{ steps.install.outputs.home }}
         INPUT_ARGS: ${{ inputs.args }}
+        INPUT_WATCH: ${{ inputs.watch }}
+        INPUT_WATCH_COMMAND: ${{ inputs.watch-command }}
+        INPUT_WATCH_FOR: ${{ inputs.watch-for }}
+        INPUT_MAX_DOWNTIME: ${{ inputs.max-downtime }}
+        INPUT_MAX_FAILED: ${{ inputs.max-failed }}
+        INPUT_MAX_LATENCY: ${{ inputs.max-latency }}
         INPUT_KUBECONFIG: ${{ inputs.kubeconfig }}
         INPUT_NOTIFY: ${{ inputs.notify }}
         INPUT_SUDO: ${{ inputs.sudo }}

@@ -8,6 +8,7 @@ shows its log and asks for the stop, and `finish`, which also runs after a cance
 from __future__ import annotations
 
 import hashlib
+import json
 import os
 import re
 import shlex
@@ -25,6 +26,10 @@ _CLEAN_UP_S = 240.0  # GitHub ends a cancelled job after 5 minutes, and the uplo
 _POLL_S = 0.2
 _USAGE = 2
 _CONTINUATION = re.compile(r"\\\n|(?<= )\\(?= )")  # a backslash at the end of a line, also once YAML has folded it
+_WATCH_INPUTS = ("watch", "watch-command", "watch-for")
+_LIMIT_INPUTS = ("max-downtime", "max-failed", "max-latency")
+_QUOTED = re.compile(r"""\\.|'[^']*'|"(?:\\.|[^"\\])*\"""", re.DOTALL)
+_SHELL_SYNTAX = re.compile(r"[\n;&|<>`$]")
 _PRINT_REPORT_PATHS = "from holdfast.report import folders as f; print(f.latest_dir(), *f.history_files(), sep='\\n')"
 
 
@@ -75,7 +80,7 @@ def _artifact_name() -> str:
 
 def test() -> int:
     """Start holdfast, stream its log, and return its exit code. Return at once if the job is cancelled."""
-    state_dir, arguments = Path(_input("home")), _split_input("args")
+    state_dir, arguments = Path(_input("home")), _holdfast_arguments()
     variables = {name: value for name, value in os.environ.items() if not name.startswith("INPUT_")}
     variables["PYTHONUNBUFFERED"] = "1"
     if not (kubeconfig := _input("kubeconfig")):  # never fall back to another cluster that the runner can reach
@@ -87,6 +92,8 @@ def test() -> int:
             _exit_with_error("The input `kubeconfig` takes the text of a kubeconfig, neither its path nor base64.")
         (file := state_dir / "kubeconfig").write_text(kubeconfig, encoding="utf-8")  # only its owner may enter `home`
         variables["HOLDFAST_KUBECONFIG"] = str(file)
+        if arguments[0] == "watch":  # the command must change the cluster that is measured
+            variables["KUBECONFIG"] = str(file)
     if notify := _input("notify"):
         variables["HOLDFAST_NOTIFY"] = notify
     for number in (signal.SIGINT, signal.SIGTERM):
@@ -105,13 +112,47 @@ def test() -> int:
     return int((state_dir / "code").read_text())
 
 
+def _holdfast_arguments() -> list[str]:
+    """Return holdfast's subcommand and its arguments. Exit with an error if the inputs do not fit together."""
+    options = ["--junit", *_split_input("args")]
+    limits = [name for name in _LIMIT_INPUTS if _input(name)]
+    # An input that is set but empty, as from a misspelt variable, must not start `holdfast test` and its faults.
+    watch_inputs = [name for name in _WATCH_INPUTS if _input(name) != "none"]
+    if not watch_inputs and not limits:
+        return ["test", *options]
+
+    chosen = [name for name in watch_inputs if _input(name)]
+    if len(chosen) != 1:
+        _exit_with_error("A watch needs a value in exactly one of the inputs `watch`, `watch-command` and `watch-for`.")
+    if "--" in options:
+        _exit_with_error("The input `args` takes only options. Put the command into the input `watch`.")
+    options += [f"--{name}={_input(name)}" for name in limits]
+    if chosen == ["watch"]:
+        return ["watch", *options, "--", *_watched_command()]
+    return ["watch", *options, f"--{chosen[0].removeprefix('watch-')}={_input(chosen[0])}"]
+
+
+def _watched_command() -> list[str]:
+    """Return the arguments in the input `watch`. Exit with an error if it was written for a shell to interpret."""
+    arguments = _split_input("watch")
+    text = _CONTINUATION.sub("", _input("watch"))
+    double_quoted = [part for part in _QUOTED.findall(text) if part.startswith('"')]
+    if _SHELL_SYNTAX.search(_QUOTED.sub("", text)) or any("$" in part for part in double_quoted):
+        _exit_with_error(
+            "The input `watch` takes one command, which no shell interprets. "
+            "For several commands, pipes or $VARIABLES, name a script or write: bash -ec '...'"
+        )
+    return arguments
+
+
 def supervise() -> int:
-    """Run holdfast, send it one SIGTERM once the file `stop` exists, and write its exit code to the file `code`."""
+    """Run holdfast, send it one signal once the file `stop` exists, and write its exit code to the file `code`."""
     state_dir = Path(sys.argv[2])
-    process = subprocess.Popen([str(state_dir / "venv/bin/holdfast"), "test", "--junit", *sys.argv[3:]])
+    process = subprocess.Popen([str(state_dir / "venv/bin/holdfast"), *sys.argv[3:]])
     while process.poll() is None and not (state_dir / "stop").exists():
         time.sleep(_POLL_S)
-    process.terminate()
+    # A watch passes the signal on, and its command gets the one that a runner would have sent first.
+    process.send_signal(signal.SIGINT if sys.argv[3] == "watch" else signal.SIGTERM)
     code = process.wait()
     (state_dir / "code.new").write_text(str(code if code >= 0 else 128 - code))
     (state_dir / "code.new").replace(state_dir / "code")
@@ -130,14 +171,35 @@ def finish() -> int:
             if (state_dir / "code").exists():
                 code = (state_dir / "code").read_text()
             else:
-                _print_line("::warning::holdfast has not ended yet. Once it is killed, the janitor reverts its faults.")
+                _print_line(
+                    "::warning::holdfast has not ended yet. Once it is killed, the janitor reverts its faults. "
+                    "If a watched command is still running, the runner kills it too, and nothing reverts it."
+                )
         (state_dir / "kubeconfig").unlink(missing_ok=True)
         if (summary := Path(_input("reports"), "summary.md")).exists():
             text = summary.read_bytes()[:1_000_000].decode(errors="ignore")  # GitHub drops one above 1 MiB
     with open(os.environ["GITHUB_STEP_SUMMARY"], "a", encoding="utf-8") as file:
         file.write(text)
-    _set_outputs({"exit-code": code})
+    _set_outputs({"exit-code": code, **(_result_outputs() if code else {})})
     return 0
+
+
+def _result_outputs() -> dict[str, str]:
+    """Return the verdict and the watched command's exit code from results.json, as far as the run has got."""
+    try:
+        results = json.loads(Path(_input("reports"), "results.json").read_bytes())
+    except (OSError, ValueError):
+        return {}
+    outputs = {}
+    verdicts = {check["verdict"] for check in results["checks"]} - {"skipped"}
+    if verdicts and results["green"]:
+        outputs["verdict"] = "kept"
+    elif verdicts:
+        outputs["verdict"] = "broken" if "broken" in verdicts else "inconclusive"
+    commands = results.get("commands")
+    if commands and commands[-1]["exit_code"] is not None:
+        outputs["command-exit-code"] = str(commands[-1]["exit_code"])
+    return outputs
 
 
 def _follow_log(state_dir: Path, is_done: Callable[[], bool]) -> None:
@@ -157,7 +219,7 @@ def _follow_log(state_dir: Path, is_done: Callable[[], bool]) -> None:
 
 def _input(name: str) -> str:
     """Return the value of one of the action's inputs, or "" if it is not set."""
-    return os.environ.get(f"INPUT_{name.upper()}", "").strip()
+    return os.environ.get(f"INPUT_{name.upper().replace('-', '_')}", "").strip()
 
 
 def _split_input(name: str) -> list[str]:

@@ -1,4 +1,4 @@
-"""The GitHub Action's steps, run from action.yml as a runner does, around a stand-in for uv and for `holdfast test`."""
+"""The GitHub Action's steps, run from action.yml as a runner does, around a stand-in for uv and for holdfast."""
 
 from __future__ import annotations
 
@@ -30,17 +30,18 @@ printf '#!/bin/sh\\nexec {sys.executable} "$@"' > python && chmod +x python
 """
 HOLDFAST = f"""#!{sys.executable} -S
 import json, os, pathlib, signal, sys
-signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGTERM])
+stop = signal.SIGINT if sys.argv[1] == "watch" else signal.SIGTERM
+signal.pthread_sigmask(signal.SIG_BLOCK, [stop])
 given = pathlib.Path(os.environ.get("HOLDFAST_KUBECONFIG", os.devnull))
 pathlib.Path("seen.json").write_text(json.dumps([sys.argv[1:], dict(os.environ), given.read_text()]))
 print("begun")
 if sys.argv[-1] == "130":
-    signal.sigwait([signal.SIGTERM])
+    signal.sigwait([stop])
     pathlib.Path("cleaning").read_text()
     print("reverted", signal.sigpending(), given.exists())
 os.makedirs("reports/latest", exist_ok=True)
 pathlib.Path("reports/latest/summary.md").write_text("the verdict")
-sys.exit(int(sys.argv[-1]))
+sys.exit(int(sys.argv[-1]) if sys.argv[-1].isdigit() else 0)
 """
 
 
@@ -119,10 +120,55 @@ def test_a_backslash_continues_the_arguments_also_where_yaml_has_folded_the_line
     assert words[2:] == ["--name", "a\\.b", "--jobs", "2", "--stop", "0"]
 
 
-@pytest.mark.parametrize("sent", [signal.SIGINT, signal.SIGKILL])
-def test_a_cancelled_job_sends_one_signal_and_waits_for_the_clean_up(job, sent) -> None:
+def test_a_watch_gets_its_command_unexpanded_with_its_limits_and_the_kubeconfig(job) -> None:
+    inputs = {"watch": "bash -ec 'a && $(b)\nc' \\\n \"x;y\" * 23", "max-failed": "0 -- other", "args": "--profile p"}
+    assert job.run("test", kubeconfig=KUBECONFIG, **inputs)[0] == 23
+    words, variables, _ = json.loads((job.shop / "seen.json").read_text())
+    assert words[:5] == ["watch", "--junit", "--profile", "p", "--max-failed=0 -- other"]
+    assert words[5:] == ["--", "bash", "-ec", "a && $(b)\nc", "x;y", "*", "23"]
+    assert variables["KUBECONFIG"] == variables["HOLDFAST_KUBECONFIG"]
+
+
+def test_a_watch_takes_a_duration_or_a_command_of_the_profile(job) -> None:
+    for duration, name, option in (("20m", "", "--for=20m"), ("", "deploy", "--command=deploy")):
+        job.run("test", **{"watch-for": duration, "watch-command": name})
+        assert json.loads((job.shop / "seen.json").read_text())[0] == ["watch", "--junit", option]
+
+
+def test_an_unclear_watch_starts_nothing(job) -> None:
+    defaults = dict(job.values)
+    commands = ("", "a && b", "a\nb", "a $TAG", 'a "$TAG"', "a 'open")
+    mixtures = ({"max-failed": "0"}, {"watch": "a", "watch-for": "1m"}, {"watch": "a", "args": "-- b"})
+    for inputs in (*({"watch": command} for command in commands), *mixtures):
+        job.values = dict(defaults)
+        code, log = job.run("test", **inputs)
+        assert (code, log.startswith("::error")) == (2, True), inputs
+    assert not (job.shop / "seen.json").exists()
+
+
+def test_the_verdict_and_the_commands_exit_code_are_separate_outputs(job) -> None:
+    job.run("test", watch="deploy")
+    before = dict(job.values)
+    for verdicts, exit_code, expected in (
+        (["kept"], 3, ["kept", "3"]),
+        (["not known", "broken"], 0, ["broken", "0"]),
+        (["kept", "not known"], None, ["inconclusive", ""]),
+        (["skipped"], None, ["", ""]),
+    ):
+        checks = [{"verdict": verdict} for verdict in verdicts]
+        results = {"green": len(checks) == 1, "checks": checks, "commands": [{"exit_code": exit_code}]}
+        (job.shop / "reports/latest/results.json").write_text(json.dumps(results))
+        job.values = dict(before)
+        job.run("finish")
+        assert [job.fill(DEFINITION["outputs"][name]["value"]) for name in ("verdict", "command-exit-code")] == expected
+
+
+@pytest.mark.parametrize(
+    ("sent", "given"), [(signal.SIGINT, "args"), (signal.SIGKILL, "args"), (signal.SIGINT, "watch")]
+)
+def test_a_cancelled_job_sends_one_signal_and_waits_for_the_clean_up(job, sent, given) -> None:
     os.mkfifo(job.shop / "cleaning")
-    with job.start("test", args="130", kubeconfig=KUBECONFIG) as step:
+    with job.start("test", kubeconfig=KUBECONFIG, **{given: "130"}) as step:
         assert step.stdout.readline() == "begun\n"
         step.send_signal(sent)
     with job.start("finish") as step:
