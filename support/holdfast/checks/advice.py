@@ -21,6 +21,7 @@ from holdfast.failover.led_store import LedStore, takeover_budget
 from holdfast.findings import rules
 from holdfast.findings.commands import kubectl
 from holdfast.findings.finding import Finding
+from holdfast.kube.references import reference_to
 from holdfast.profiles.workload import WorkloadSection
 from holdfast.scenario.guards.safety import MEMBER_QUERY_TIMEOUT_S
 from holdfast.scenario.injection.injector import find_injector
@@ -131,9 +132,11 @@ class Assessment:
         of_workload = finding.of(self._system.profile.entry(finding.about).name)
         if store := self._stores.get(finding.about):
             return store.with_fixes([of_workload])[0]
-        entries = components_by_entry(
-            self._namespace, self._system.profile, classify_workloads(self._namespace, workloads(self._namespace))
-        )
+        objects, profile = self._namespace, self._system.profile
+        if profile.shared_name(finding.about):
+            profile = profile.seen_from(profile.namespace_of(finding.about))
+            objects = namespace.read_namespace(self._system.cluster, profile.cluster.namespace)
+        entries = components_by_entry(objects, profile, classify_workloads(objects, workloads(objects)))
         return with_fixes(entries.get(finding.about), [of_workload])[0]
 
 
@@ -146,14 +149,15 @@ def logs_to_read(world: World, since: datetime) -> list[Suggestion]:
     of_unhealthy, of_hit, of_subjects, of_others = [], [], [], []
     for name, entry in system.profile.entries.items():
         unhealthy = [pod for pod in system.parts.pods(name) if pod.trouble and not pod.leaving]
+        pod_prefix = reference_to(system.profile.namespace_of(name), f"{entry.name}-", system.namespace)
         if unhealthy:
-            of_unhealthy.append(_inspect_pod(system, entry, unhealthy[0]))
-        elif any(pod.startswith(f"{entry.name}-") for pod in hit_pods):
-            of_hit.append(_suggest_logs(system, entry, since))
+            of_unhealthy.append(_inspect_pod(system.at(name), entry, unhealthy[0]))
+        elif any(pod.startswith(pod_prefix) for pod in hit_pods):
+            of_hit.append(_suggest_logs(system.at(name), entry, since))
         elif name in subjects:
-            of_subjects.append(_suggest_logs(system, entry, since))
+            of_subjects.append(_suggest_logs(system.at(name), entry, since))
         elif not hit_pods:
-            of_others.append(_suggest_logs(system, entry, since))
+            of_others.append(_suggest_logs(system.at(name), entry, since))
     by_text: dict[str, Suggestion] = {}
     for suggestion in (*of_unhealthy, *of_hit, *of_subjects, *of_others):
         by_text.setdefault(suggestion.text, suggestion)
@@ -187,8 +191,9 @@ def _suggest_logs(system: Installation, entry: WorkloadSection, since: datetime)
     """Suggest the kubectl command that prints a workload's logs since the given time."""
     options = ("--prefix", "--timestamps", "--tail=-1", f"--since-time={since:%Y-%m-%dT%H:%M:%SZ}")
     command = kubectl(system.namespace, "logs", "-l", entry.selector, *_container_flag(entry), *options)
-    shares_pods = sum(other.name == entry.name for other in system.profile.entries.values()) > 1
+    shares_pods = sum(other.name == entry.name for other in system.profile.entries_in(system.namespace).values()) > 1
     source = f"{entry.name} (container {entry.container})" if shares_pods and entry.container else entry.name
+    source = reference_to(system.namespace, source, system.profile.home_namespace)
     return Suggestion(f"the logs of {source} from {since:%H:%M:%S} UTC on", command)
 
 

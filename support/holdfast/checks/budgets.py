@@ -36,7 +36,7 @@ def _detect_drain_risks(system: Installation, workload: str, node: str) -> list[
     if len(pods) == 1:
         return [rules.SINGLE_REPLICA.found(f"there is only one replica of {the(workload)}, and it was on {node}")]
     placement = f"all {len(pods)} pods of {the(workload)} were on {node}"
-    all_budgets = try_list(system.cluster, "poddisruptionbudgets", system.namespace)
+    all_budgets = try_list(system.cluster, "poddisruptionbudgets", system.profile.namespace_of(workload))
     if all_budgets is None:
         return [rules.ONE_NODE.found(placement)]
     budgets = budgets_selecting(all_budgets, pods)

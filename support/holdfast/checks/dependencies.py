@@ -159,7 +159,7 @@ def _detect_stale_connections(incident: Incident, recovery: Moment) -> list[str]
     for name in system.website_workloads:
         with contextlib.suppress(ApiError):
             read = partial(system.cluster.logs, container=system.profile.entry(name).container or None, since_s=since)
-            texts += [read(system.namespace, pod.name, tail=_LOG_TAIL_LINES) for pod in system.parts.ready_pods(name)]
+            texts += [read(pod.namespace, pod.name, tail=_LOG_TAIL_LINES) for pod in system.parts.ready_pods(name)]
     if any(map(_READ_ONLY.search, texts)):
         return ["writes go to a read-only server: the website keeps its connections to the former primary"]
     return []

@@ -14,6 +14,7 @@ from holdfast.base.english import the
 from holdfast.base.errors import Unknown
 from holdfast.base.explanation import CAUSE, Detail, complaint_text
 from holdfast.base.waiting import Deadline
+from holdfast.checks.autoscaler.autoscaler import autoscaler_namespace
 from holdfast.failover.store import Store
 from holdfast.faults import intents
 from holdfast.kube import ApiError, Json
@@ -65,12 +66,16 @@ def diagnose(system: Installation, area: str) -> AreaDiagnosis:
 
 
 def describe_faults_of_other_runs(system: Installation) -> list[str]:
-    """Describe the active faults of other runs in this namespace or on a node. Return [] if they cannot be read."""
+    """Describe the active faults of other runs in the profile's namespaces or on a node. Return [] if unreadable."""
     try:
         records = intents.read_all(system.cluster)
     except ApiError:
         return []
-    others = [record for record in records if record.run != system.run and _affects_namespace(record, system.namespace)]
+    others = []
+    for record in records:
+        is_nearby = any(_affects_namespace(record, namespace) for namespace in system.profile.namespaces)
+        if record.run != system.run and is_nearby:
+            others.append(record)
     return [f"run {record.run} has changed {record.target} on purpose; `holdfast halt` repairs it" for record in others]
 
 
@@ -101,7 +106,11 @@ def logged_errors(system: Installation) -> list[str]:
         with contextlib.suppress(ApiError):
             for pod in system.parts.ready_pods(name):
                 log = system.cluster.logs(
-                    system.namespace, pod.name, entry.container, since_s=_RECENT_LOGS_S, tail=_LOG_TAIL_LINES
+                    system.profile.namespace_of(name),
+                    pod.name,
+                    entry.container,
+                    since_s=_RECENT_LOGS_S,
+                    tail=_LOG_TAIL_LINES,
                 )
                 if errors := _ERROR.findall(redact(log)):
                     last_errors[name] = f"{the(name)} has logged {errors[-1][:_MAX_ERROR_LENGTH]}"
@@ -129,7 +138,7 @@ def _check_workloads(system: Installation) -> ObservationsAndCauses:
 
 def _last_readiness_failure(system: Installation, pod: Pod) -> list[str]:
     """Return the message of the pod's latest failed readiness probe, or an empty list."""
-    events = failed_probes(system.cluster, system.namespace, pod.uid, "readiness")
+    events = failed_probes(system.cluster, pod.namespace or system.namespace, pod.uid, "readiness")
     messages = [f"{pod.name}: {event['message']}" for event in events]
     return messages[-1:]
 
@@ -189,7 +198,9 @@ def _databases(system: Installation) -> list[Store]:
 
 def _check_autoscaler(system: Installation) -> ObservationsAndCauses:
     """Report the HorizontalPodAutoscaler's replica counts, and anything that stops it from scaling."""
-    body = system.cluster.get("horizontalpodautoscalers", system.profile.autoscaler.name, system.namespace)
+    body = system.cluster.get(
+        "horizontalpodautoscalers", system.profile.autoscaler.name, autoscaler_namespace(system.profile)
+    )
     blocking = [
         condition
         for condition in body.get("status", {}).get("conditions", [])
@@ -244,7 +255,7 @@ def _check_failover_settings(system: Installation, limit: float = PROMISED_TAKEO
 def _check_network_policies(system: Installation) -> ObservationsAndCauses:
     """Report which pods the NetworkPolicies select, and which workloads they cut off completely."""
     policies = system.cluster.list("networkpolicies", system.namespace)
-    pods = all_pods(system)
+    pods = [pod for pod in all_pods(system) if pod.namespace in ("", system.namespace)]
     unprotected = [pod.name for pod in pods if not _policies_selecting(policies, pod)]
     names = ", ".join(sorted(policy["metadata"]["name"] for policy in policies))
     unselected = f"; not {', '.join(unprotected)}" if unprotected and policies else ""
@@ -261,7 +272,7 @@ def _policies_selecting(policies: Sequence[Json], pod: Pod) -> list[Json]:
 
 def _describe_isolated_workloads(system: Installation, policies: Sequence[Json]) -> Iterator[str]:
     """Yield a message for each workload that needs ingress or egress, but whose NetworkPolicies allow none."""
-    for name, entry in system.profile.entries.items():
+    for name, entry in system.profile.entries_in(system.namespace).items():
         messages = {"Ingress": f"no ingress is allowed to {the(name)}"} if entry.services else {}
         if name in system.profile.workloads and entry.reaches != []:
             messages["Egress"] = f"{the(name)} has no allowed egress"

@@ -256,7 +256,10 @@ def _selector_labels(system: Installation, workload: str) -> dict[str, str]:
 def _callers(system: Installation, workload: str, pods: Sequence[Pod]) -> list[CallingContainer]:
     """Return the workload's main container in each of the pods, as a source of connection attempts."""
     container = system.profile.entry(workload).container
-    return [CallingContainer(f"the {workload}", workload, system.namespace, pod.name, container) for pod in pods]
+    return [
+        CallingContainer(f"the {workload}", workload, system.profile.namespace_of(workload), pod.name, container)
+        for pod in pods
+    ]
 
 
 def _as_caller(probe_pod: ProbePod) -> CallingContainer:
@@ -278,10 +281,11 @@ def _allowed_targets(system: Installation, workload: str) -> set[str]:
 def _required_destinations(system: Installation, workload: str, pods: Mapping[str, Sequence[Pod]]) -> list[Destination]:
     """Return the addresses that a workload must be able to reach, including DNS."""
     needs = _allowed_targets(system, workload)
-    any_service = next(chain.from_iterable(entry.services for entry in system.profile.entries.values()))
-    destinations = [
-        Destination(DNS_SERVICE, ConnectionTarget(DNS_SERVICE, f"{any_service}.{system.namespace}", 53, "name"))
-    ]
+    served = next(name for name, entry in system.profile.entries.items() if entry.services)
+    any_service = next(
+        chain.from_iterable(entry.services for entry in system.profile.entries_in(system.namespace).values())
+    )
+    destinations = [Destination(DNS_SERVICE, ConnectionTarget(DNS_SERVICE, any_service, 53, "name"))]
     if KUBERNETES_API in needs:
         # Every cluster has this name, and any pod may read /version.
         api_server = ConnectionTarget(KUBERNETES_API, "kubernetes.default", 443, "https", "/version")
@@ -306,8 +310,10 @@ def _client_destinations(system: Installation, name: str, pods: Sequence[Pod], *
             if entry.manager_port
         ]
         return [*managers, *(_pod_destination(pod, name, entry.port, protocol) for pod in pods)]
+    domain = f".{system.profile.namespace_of(name)}" if len(system.profile.namespaces) > 1 else ""
     return [
-        _service_destination(name, service, port, protocol, entry.health) for service, port in _service_ports(entry)
+        _service_destination(name, service + domain, port, protocol, entry.health)
+        for service, port in _service_ports(entry)
     ]
 
 
@@ -345,7 +351,8 @@ def _all_destinations(system: Installation, name: str) -> list[Destination]:
     destinations = [_pod_destination(pod, name, entry.port) for pod in pods]
     destinations += [_pod_destination(pod, SUPERVISOR, _manager_port(entry)) for pod in pods if _manager_port(entry)]
     return destinations + [
-        _service_destination(name, f"{service}.{system.namespace}", port) for service, port in _service_ports(entry)
+        _service_destination(name, f"{service}.{system.profile.namespace_of(name)}", port)
+        for service, port in _service_ports(entry)
     ]
 
 

@@ -12,6 +12,7 @@ from holdfast.clients.sql import SqlError
 from holdfast.failover.base_store import find_any_store
 from holdfast.kube import Json
 from holdfast.kube.quantities import amount
+from holdfast.kube.references import reference_to, resolve
 from holdfast.kube.workloads import claims_of, is_finished
 from holdfast.observer.observer import ObserverError, RespError
 from holdfast.profiles import Profile
@@ -116,18 +117,20 @@ def read_claims(system: Installation) -> ClaimInventory:
     ]
     none_declared = undeclared_databases and not any(entry.volume for entry in system.profile.entries.values())
     expected = [] if none_declared else expected_claims(system.profile)
-    bodies = {
-        body["metadata"]["name"]: body for body in system.cluster.list("persistentvolumeclaims", system.namespace)
-    }
-    pods = system.cluster.list("pods", system.namespace)
-    running = [body for body in pods if not is_finished(body)]
+    bodies: dict[str, Json] = {}
+    running: dict[str, list[Json]] = {}
+    mounted: set[str] = set()
+    for namespace in system.profile.namespaces:
+        for body in system.cluster.list("persistentvolumeclaims", namespace):
+            bodies[reference_to(namespace, body["metadata"]["name"], system.namespace)] = body
+        running[namespace] = [body for body in system.cluster.list("pods", namespace) if not is_finished(body)]
+        for body in running[namespace]:
+            mounted.update(reference_to(namespace, claim, system.namespace) for claim in claims_of(body).values())
     claims = []
     for entry_name, name, volume in expected:
-        mounts = _pods_mounting(system, entry_name, name, running)
+        namespace, claim = resolve(name, system.namespace)
+        mounts = _pods_mounting(system, entry_name, claim, running[namespace])
         claims.append(ExpectedClaim(entry_name, name, volume.size, volume.path, bodies.get(name), mounts))
-    mounted: set[str] = set()
-    for body in running:
-        mounted.update(claims_of(body).values())
     stores = [entry_name for entry_name, entry in system.profile.entries.items() if isinstance(entry, Server)]
     stores_without_volume = [
         entry_name
@@ -147,7 +150,8 @@ def _check_database_volumes(system: Installation, claims: Mapping[str, Json]) ->
     min_members = system.database.entry.min_pods
     names: list[str] = []
     for pod in pods:
-        names.extend(claims_of(pod).values())
+        namespace = pod["metadata"].get("namespace", "")
+        names.extend(reference_to(namespace, claim, system.namespace) for claim in claims_of(pod).values())
     problems = []
     if len(pods) < min_members:
         problems.append(f"{len(pods)} members instead of {min_members}")
@@ -165,7 +169,9 @@ def expected_claims(profile: Profile) -> list[tuple[str, str, Volume]]:
     for entry_name, entry in profile.entries.items():
         if entry.volume:
             for ordinal in range(entry.min_pods):
-                claims.append((entry_name, f"{entry.volume.claim}-{entry.name}-{ordinal}", entry.volume))
+                name = f"{entry.volume.claim}-{entry.name}-{ordinal}"
+                reference = reference_to(profile.namespace_of(entry_name), name, profile.cluster.namespace)
+                claims.append((entry_name, reference, entry.volume))
     if not claims:
         raise Unknown("the profile names no volume: set `volume` for a store or workload")
     return claims

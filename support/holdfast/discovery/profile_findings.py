@@ -10,7 +10,7 @@ from holdfast.discovery.changes import with_fixes, with_health_page
 from holdfast.discovery.discover import classify_workloads, with_pod_data
 from holdfast.discovery.endpoints import unmeasured_endpoint_findings
 from holdfast.discovery.kinds import KINDS
-from holdfast.discovery.namespace import Namespace
+from holdfast.discovery.namespace import Namespace, read_namespace
 from holdfast.discovery.workload import DeclaredWorkload, DiscoveredComponent, workloads
 from holdfast.findings import rules
 from holdfast.findings.finding import Finding
@@ -19,16 +19,30 @@ from holdfast.profiles.stores import StoreSection
 
 
 def findings_by_entry(namespace: Namespace, profile: Profile) -> dict[str, list[Finding]]:
-    """Return the findings in the manifests of each workload, store and website of the profile, by entry name."""
+    """Return the findings in the manifests of each workload, store and website of the profile, by entry name.
+
+    `namespace` has the objects of `cluster.namespace`. Those of the profile's other namespaces are read as needed.
+    """
+    findings = _findings_in(namespace, profile)
+    for other in profile.namespaces[1:]:
+        if namespace.cluster:
+            findings |= _findings_in(read_namespace(namespace.cluster, other), profile.seen_from(other))
+    return findings
+
+
+def _findings_in(namespace: Namespace, profile: Profile) -> dict[str, list[Finding]]:
+    """Return the findings of the entries in the profile's `cluster.namespace`, by entry name."""
     components = classify_workloads(namespace, workloads(namespace))
     by_entry = components_by_entry(namespace, profile, components)
     by_url: dict[tuple[str, str], list[Finding]] = {}
     for component in components:
         if component.section == "web":
             by_url[component.entry["url"], component.entry.get("page", "/")] = component.findings
-    findings = {name: _findings_for_entry(by_entry.get(name), entry) for name, entry in profile.entries.items()}
-    for name, site in profile.web.items():
-        findings.setdefault(name, []).extend(by_url.get((site.url, site.page), []))
+    local = profile.entries_in(profile.cluster.namespace)
+    findings = {name: _findings_for_entry(by_entry.get(name), entry) for name, entry in local.items()}
+    if profile.cluster.namespace == profile.home_namespace:
+        for name, site in profile.web.items():
+            findings.setdefault(name, []).extend(by_url.get((site.url, site.page), []))
     for name, component in by_entry.items():
         if hosts := _hosts_used_by(profile, name):
             findings[name].extend(_probe_findings(component, hosts))
@@ -62,14 +76,15 @@ def _probe_findings(component: DiscoveredComponent, hosts: Sequence[str]) -> lis
 def components_by_entry(
     namespace: Namespace, profile: Profile, components: Sequence[DiscoveredComponent]
 ) -> dict[str, DiscoveredComponent]:
-    """Return the discovered component for each profile entry, by entry name.
+    """Return the discovered component for each entry in the profile's `cluster.namespace`, by entry name.
 
     This adds the profile's workloads that discovery has missed, such as a website's workload behind a proxy.
     """
     by_workload = _index_by_workload(components)
+    local = profile.entries_in(profile.cluster.namespace)
     unrouted_containers: dict[tuple[str, str], str] = {}
     for site in profile.web.values():
-        for server in map(profile.entry, site.workloads):
+        for server in filter(None, map(local.get, site.workloads)):
             if server.name not in by_workload:
                 unrouted_containers[server.kind, server.name] = server.container
     if unrouted_containers:
@@ -77,12 +92,13 @@ def components_by_entry(
             key = (workload.kind, workload.name)
             if key in unrouted_containers:
                 by_workload[workload.name] = _describe_application(workload, unrouted_containers[key])
-    unrecognised = {(entry.kind, entry.name) for entry in profile.workloads.values() if entry.name not in by_workload}
+    local_workloads = [entry for name, entry in local.items() if name in profile.workloads]
+    unrecognised = {(entry.kind, entry.name) for entry in local_workloads if entry.name not in by_workload}
     if unrecognised:
         for workload in workloads(namespace):
             if (workload.kind, workload.name) in unrecognised:
                 by_workload[workload.name] = DiscoveredComponent("", workload.name, "", {}, covers=[workload])
-    entries = {name: by_workload[entry.name] for name, entry in profile.entries.items() if entry.name in by_workload}
+    entries = {name: by_workload[entry.name] for name, entry in local.items() if entry.name in by_workload}
     applications = {
         name: with_health_page(entry, profile.workloads[name])
         for name, entry in entries.items()

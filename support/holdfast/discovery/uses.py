@@ -10,6 +10,7 @@ from functools import cache
 from holdfast.discovery.hints import pattern
 from holdfast.discovery.sources import Sources
 from holdfast.discovery.workload import DeclaredWorkload, DiscoveredComponent
+from holdfast.kube import ApiError, Cluster
 
 # A possible host name. The groups are its first label, the rest of its domain, and the start of a port.
 # The lookahead rules out URL schemes, user names, and the keys of settings.
@@ -23,6 +24,12 @@ _NON_HOST_VARIABLE = re.compile(
 _USES_COMMENT = "the website's pods refer to these stores' Services or Secrets; a scenario crashes each store"
 _EXTERNAL_USES_COMMENT = "the website's pods refer to these stores; to test an external one, set its `fail_over`"
 _UNREAD_ADDRESS = "the address in {}, which is in a Secret. If the store is outside the cluster, add it with `external`"
+_ELSEWHERE = (
+    "the Service {1} in the namespace {0}, which its settings name. To test it, copy its entry from "
+    "`holdfast discover --namespace {0}`, add `namespace: {0}`, and list it under `uses`"
+)
+# The groups are the Service, its namespace, and ".svc". A StatefulSet's pod may stand before them.
+_SERVICE_HOST = re.compile(r"(?:[a-z0-9-]+-\d+\.)?([a-z][a-z0-9-]*)\.([a-z0-9-]+)(\.svc(?:\..+)?)?")
 
 
 def with_uses(
@@ -64,6 +71,8 @@ def with_uses(
         servers: list[DeclaredWorkload] = []
         for name in site.entry["workloads"]:
             servers.extend(covers.get(name, ()))
+        if elsewhere := sorted(set(_services_elsewhere(servers))):
+            site = replace(site, unseen=[*site.unseen, *(_ELSEWHERE.format(*service) for service in elsewhere)])
         uses = find_used_stores(servers) if stores else []
         if not uses:
             hidden = sorted(set(_secret_address_variables(servers)))
@@ -94,6 +103,40 @@ def _secret_address_variables(workloads: Sequence[DeclaredWorkload]) -> Iterator
     for workload in workloads:
         for container in workload.containers:
             yield from filter(pattern("outside.urls").fullmatch, workload.sources(container).secrets)
+
+
+def _services_elsewhere(workloads: Sequence[DeclaredWorkload]) -> Iterator[tuple[str, str]]:
+    """Yield the namespace and name of each Service in another namespace that the workloads' settings point to."""
+    for workload in workloads:
+        for host in _configured_hosts(workload):
+            match = _SERVICE_HOST.fullmatch(host)
+            if not match or match[2] in (workload.around.name, "default", "kube-system"):
+                continue
+            if match[3] or _is_namespace(workload.around.cluster, match[2]):
+                yield match[2], match[1]
+
+
+def _configured_hosts(workload: DeclaredWorkload) -> set[str]:
+    """Return the hosts in a workload's variables and command. An ExternalName Service is replaced by its target."""
+    services = workload.around.index("services").by_name
+    hosts = set()
+    for container in workload.containers:
+        sources = workload.sources(container)
+        text = "\n".join([*(f"{name}={value}" for name, value in sources.settings.items()), sources.command])
+        for match in _NAME.finditer(text):
+            name, domain, port = match.groups()
+            if port or _HOST_PREFIX.search(text[max(0, match.start() - _PREFIX_WINDOW) : match.start()]):
+                target = services.get(name + domain, {}).get("spec", {}).get("externalName", "")
+                hosts.add(target.rstrip(".") or name + domain)
+    return hosts
+
+
+def _is_namespace(cluster: Cluster | None, name: str) -> bool:
+    """Return whether this namespace is known to exist, so that `orders.data` means a Service and not a domain."""
+    try:
+        return bool(cluster and cluster.get("namespaces", name))
+    except ApiError:
+        return False
 
 
 def _local_hosts(text: str, variable_values: set[str], namespace: str) -> Iterator[str]:

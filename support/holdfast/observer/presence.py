@@ -177,6 +177,11 @@ def entries(cluster: Cluster) -> list[HeartbeatEntry]:
     return [entry for entry in by_key.values() if not entry.is_removal]
 
 
+def runs_testing(cluster: Cluster, namespace: str) -> list[str]:
+    """Return the ids of the live runs that may change something in this namespace. Raises ApiError."""
+    return sorted({entry.run for entry in entries(cluster) if entry.alive and namespace in entry.namespaces})
+
+
 def forget(cluster: Cluster, runs: Collection[str]) -> None:
     """Delete the heartbeat entries of these runs, if they are dead. Raises `ApiError`."""
     by_key = _parse_entries(cluster, cluster.get("configmaps", CONFIG_MAP, NAMESPACE))

@@ -299,6 +299,12 @@ class Profile(_Stores):
         """All namespaces of the platform: first `cluster.namespace`, then those that entries name."""
         return list(dict.fromkeys([self.cluster.namespace, *map(self.namespace_of, self.entries)]))
 
+    @property
+    def written_namespaces(self) -> list[str]:
+        """The namespaces that a run may change: the team's own, and those with an opt-in for faults or test data."""
+        allowed = [self.namespace_of(name) for name in self.entries if not self.why_no_test_data_in(name)]
+        return list(dict.fromkeys([self.home_namespace, *allowed]))
+
     def entries_in(self, namespace: str) -> Mapping[str, WorkloadSection]:
         """Return the entries whose pods run in this namespace, by name."""
         return {name: entry for name, entry in self.entries.items() if self.namespace_of(name) == namespace}

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import copy
 import secrets
 from collections.abc import Callable, Collection, Iterator
 from functools import partial
@@ -69,6 +70,12 @@ class DryRuns:
 
         self._run_once(dry_run, "janitor")
 
+    def seen_from(self, namespace: str) -> DryRuns:
+        """Return a client for the pods and workloads of another namespace, which shares this one's results."""
+        other = copy.copy(self)
+        other._namespace = namespace
+        return other
+
     def node_agent(self, node: str) -> None:
         """Dry-run the node agent's privileged Job on a node. Raise Skipped if it is denied."""
 
@@ -123,14 +130,14 @@ class DryRuns:
                 fault.rehearse(self._dry)
             self._dry_run_job("the Job that uncordons the node", fault.job())
 
-        self._run_once(dry_run, "drain", pod)
+        self._run_once(dry_run, "drain", self._namespace, pod)
 
     def ephemeral_container(self, place: ContainerRef) -> None:
         """Dry-run adding an ephemeral container that targets this container. Raise Skipped if it is denied."""
 
         def dry_run() -> None:
-            if self._may("patch", "pods", self._namespace, "ephemeralcontainers"):
-                ephemeral.add(self._dry, self._live.get("pods", place.pod, self._namespace), place, self.source.image)
+            if self._may("patch", "pods", place.namespace, "ephemeralcontainers"):
+                ephemeral.add(self._dry, self._live.get("pods", place.pod, place.namespace), place, self.source.image)
 
         self._run_once(dry_run, "ephemeral", str(place))
 
@@ -242,7 +249,7 @@ class DryRuns:
 
     def _dry_run_change(self, description: str, dry_run: Callable[[], object], *key_parts: str) -> None:
         """Dry-run a change once, and raise Skipped if it is denied. `key_parts` distinguish it in the cache."""
-        self._run_once(skip_if_denied(description)(dry_run), description, *key_parts)
+        self._run_once(skip_if_denied(description)(dry_run), description, self._namespace, *key_parts)
 
     def _run_once(self, dry_run: Callable[[], object], *key: str) -> None:
         """Call `dry_run` only once for each key. If it raised Skipped, raise that again on every call."""

@@ -20,7 +20,7 @@ def installation_for(world: World) -> Installation:
     From now on, steps use that system's words.
     """
     profile = world.suite.profile
-    PUBLIC_TEXT.add(profile.cluster.namespace, *profile.entries, *(entry.name for entry in profile.entries.values()))
+    PUBLIC_TEXT.add(*profile.namespaces, *profile.entries, *(entry.name for entry in profile.entries.values()))
     # A team's own step may quote one of these secrets before any action has used it.
     for variable in secret_variables([profile]):
         REDACTOR.register(os.environ.get(variable))

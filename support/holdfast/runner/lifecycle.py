@@ -50,7 +50,7 @@ from holdfast.runner.cpu_steal import CpuTicks
 from holdfast.runner.empty_run_guard import NothingRunGuard
 from holdfast.runner.feature_targets import FeatureTarget, expand_for_targets, target_of_feature
 from holdfast.runner.installations import installation_for
-from holdfast.runner.needs import NeedsChecker
+from holdfast.runner.needs import NeedsChecker, why_subject_is_protected
 from holdfast.runner.run_hooks import hooks_for
 from holdfast.runner.tags import needs, promise_ids, why_disabled
 from holdfast.runner.timelines import publish_timeline
@@ -158,7 +158,8 @@ def start_run(features: Sequence[Any], config: Any) -> Mapping[str, Suite]:
     if notices := list(dict.fromkeys(all_notices)):
         sys.stdout.write("".join(f"Note: {line}\n" for line in notices))
         write_environment(results_dir(), {LEFTOVER_DATA_PROPERTY: " ".join(notices)})
-    presence.begin(cluster, settings.run, {suite.profile.cluster.namespace for suite in suites.values()})
+    namespaces = itertools.chain.from_iterable(suite.profile.written_namespaces for suite in suites.values())
+    presence.begin(cluster, settings.run, set(namespaces))
     return suites
 
 
@@ -192,7 +193,8 @@ def reason_to_skip(suite: Suite, tags: set[str], subject: str = "") -> str:
     `subject` names the store or website that it tests. It is empty for the whole platform.
     """
     reason, profile = why_disabled(tags, datetime.now(UTC).date()), narrow_profile(suite.profile, subject)
-    return reason or NeedsChecker(suite.cluster, suite.platform, profile, suite.run).why_unmet(needs(tags))
+    reason = reason or NeedsChecker(suite.cluster, suite.platform, profile, suite.run).why_unmet(needs(tags))
+    return reason or why_subject_is_protected(suite.profile, subject, tags)
 
 
 def begin_scenario(suite: Suite, tags: set[str], subject: str = "") -> World:
@@ -386,7 +388,8 @@ def _lazy_fault_session(
             machines=platform.node_faults is not None,
             in_worker=bool(settings.worker),
         )
-        target = f'in the namespace "{profile.cluster.namespace}" of "{cluster.context}"'
+        places = " and ".join(f'the namespace "{namespace}"' for namespace in profile.fault_namespaces)
+        target = f'in {places} of "{cluster.context}"'
         with contextlib.suppress(OSError):  # the caller must get the session, or nobody would release it
             announcements.queue_message(
                 f"Faults begin: run {settings.run} breaks things on purpose {target}. holdfast halt stops it."
@@ -397,8 +400,12 @@ def _lazy_fault_session(
 
 
 def require_testable_namespace(cluster: Cluster, profile: Profile, platform: ClusterProvider) -> None:
-    """Raise Refusal if the profile's namespace is missing, cannot be read, or is `default` or `kube-*`."""
-    namespace = profile.cluster.namespace
+    """Raise Refusal if a namespace of the profile is missing, cannot be read, or is `default` or `kube-*`."""
+    for namespace in profile.namespaces:
+        _require_testable(cluster, profile, platform, namespace)
+
+
+def _require_testable(cluster: Cluster, profile: Profile, platform: ClusterProvider, namespace: str) -> None:
     if namespace == "default" or namespace.startswith("kube-"):
         problem = f'holdfast does not run tests in the namespace "{namespace}".'
         raise Refusal(problem, "Deploy the system in a namespace of its own.", ExitCode.UNSAFE_TARGET)
@@ -406,8 +413,9 @@ def require_testable_namespace(cluster: Cluster, profile: Profile, platform: Clu
         cluster.get("namespaces", namespace)
     except NotFound as error:
         problem = f'The cluster "{cluster.context}" does not run {profile.title} (namespace "{namespace}").'
+        key = "cluster.namespace" if namespace == profile.cluster.namespace else f"namespace: {namespace}"
         general_remedy = (
-            "It has no such namespace: check `cluster.namespace` in the profile. "
+            f"It has no such namespace: check `{key}` in the profile. "
             "Choose another cluster with HOLDFAST_CONTEXT, or holdfast's own with HOLDFAST_PLATFORM=embedded."
         )
         command = "" if platform.name == EXISTING else lab.installed().up_command(namespace)
@@ -419,12 +427,16 @@ def require_testable_namespace(cluster: Cluster, profile: Profile, platform: Clu
 
 
 def _collect_diagnostics(world: World) -> None:
-    """Attach a diagnosis and the state of the namespace to the result of a failed scenario."""
+    """Attach a diagnosis and the state of each namespace to the result of a failed scenario."""
     profile = world.suite.profile
     _diagnose_platform(world)
     try:
-        selectors = [part.selector for part in profile.entries.values()]
-        attach_all(collect_diagnostics(world.suite.cluster, profile.cluster.namespace, selectors))
+        for namespace in profile.namespaces:
+            selectors = [part.selector for part in profile.entries_in(namespace).values()]
+            attachments = collect_diagnostics(world.suite.cluster, namespace, selectors)
+            if namespace != profile.cluster.namespace:
+                attachments = [replace(item, name=f"{namespace}: {item.name}") for item in attachments]
+            attach_all(attachments)
     except Exception as error:  # evidence must never hide what went wrong before it
         attach_text("Diagnostics could not be collected", f"{type(error).__name__}: {error}")
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Collection, Iterable
 from itertools import chain
 from typing import Any, TypeVar, cast
 
@@ -51,6 +51,12 @@ def effective_needs(needs: Iterable[Tag]) -> list[Tag]:
     if any(tag.name == "needs.node_loss" for tag in tags):
         return [tag for tag in tags if tag.name not in ("needs.node_power", "needs.node_network")]
     return tags
+
+
+def why_subject_is_protected(profile: Profile, subject: str, tags: Collection[str]) -> str:
+    """Return the opt-in that a disruptive scenario about a store in another namespace lacks, or ""."""
+    is_disruptive = "disruptive" in tags or "destructive" in tags
+    return profile.why_no_faults_on(subject) if is_disruptive and subject in profile.stores else ""
 
 
 class NeedsChecker:
@@ -120,9 +126,9 @@ class NeedsChecker:
 
         A tainted node may be reserved for that system.
         """
-        namespace = self._profile.cluster.namespace
-        workloads = self._website_workloads or self._profile.entries.values()
-        pods = chain.from_iterable(list_owned_pods(self._cluster, namespace, workload) for workload in workloads)
+        pods: list[Json] = []
+        for name, workload in (self._website_workloads or self._profile.entries).items():
+            pods += list_owned_pods(self._cluster, self._profile.namespace_of(name), workload)
         return any(pod["spec"].get("nodeName") == node["metadata"]["name"] for pod in pods)
 
     @property
@@ -206,27 +212,28 @@ class NeedsChecker:
 
     def _find_ready_container(self, workload: WorkloadSection | None) -> ContainerRef | None:
         """Return the container in a ready pod of the workload, or None if no pod is ready."""
-        namespace = self._profile.cluster.namespace
+        namespace = (workload.kubernetes_namespace if workload else "") or self._profile.home_namespace
         pods = list_owned_pods(self._cluster, namespace, workload) if workload else []
         ready = [pod["metadata"]["name"] for pod in pods if is_ready(pod)]
         return ContainerRef(namespace, ready[0], workload.container, workload.port) if workload and ready else None
 
     @property
-    def _website_workloads(self) -> list[WorkloadSection]:
+    def _website_workloads(self) -> dict[str, WorkloadSection]:
         """The workloads that serve the websites, in order from the Ingress to the backend."""
         names = chain.from_iterable(site.workloads for site in self._profile.web.values())
-        return [self._profile.entry(name) for name in names]
+        return {name: self._profile.entry(name) for name in names}
 
     def _why_no_autoscaler(self) -> str:
         """Return a skip reason if none of the website's workloads has an autoscaler in the profile, or ""."""
-        scaled = any(workload.autoscaler for workload in self._website_workloads)
+        scaled = any(workload.autoscaler for workload in self._website_workloads.values())
         return "" if scaled else "the profile names no autoscaler for the website's workloads"
 
     def _why_no_rollout(self) -> str:
         """Return why holdfast cannot roll out a new version of the website's workloads, or "" if it can."""
-        namespace = self._profile.cluster.namespace
-        for workload in self._website_workloads:
-            if reason := why_cannot_roll_out(self._cluster, namespace, workload):
+        for name, workload in self._website_workloads.items():
+            if self._profile.why_no_faults_on(name):  # only a step that rolls out this one is skipped
+                continue
+            if reason := why_cannot_roll_out(self._cluster, self._profile.namespace_of(name), workload):
                 return reason
         return ""
 

@@ -314,7 +314,10 @@ class _WorkerPool:
         Return None if none can.
         """
         if unit := self._lanes.pop_next(self._running_units()):
-            self._scheduler.reserve_for(*(self._profiles[name].cluster.namespace for name in self._lanes.profiles))
+            namespaces: list[str] = []
+            for name in self._lanes.profiles:
+                namespaces += self._profiles[name].namespaces
+            self._scheduler.reserve_for(*namespaces)
         return unit
 
     def _next_serial(self) -> WorkUnit:
@@ -325,8 +328,8 @@ class _WorkerPool:
 
     def _reserve_host(self, unit: WorkUnit) -> None:
         """On a lab cluster, pause all systems except the one that this scenario tests, to free up the host."""
-        if namespace := self._namespace_of(unit):
-            self._scheduler.reserve_for(namespace)
+        if profile := self._profiles.get(self._profile_of(unit)):
+            self._scheduler.reserve_for(*profile.namespaces)
 
     def _namespace_of(self, unit: WorkUnit) -> str:
         """Return the namespace that a scenario tests, or "" if it has no profile."""

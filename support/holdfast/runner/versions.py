@@ -46,12 +46,14 @@ def _list_images(suite: Suite, entry: str) -> list[str]:
     Return [] on API errors.
     """
     profile = suite.profile
-    workloads = narrow_profile(profile, entry).entries
+    narrowed = narrow_profile(profile, entry)
+    workloads = narrowed.entries
     names = [name for name in profile.web[entry].workloads if name in workloads] if entry in profile.web else workloads
-    pods_of = partial(list_owned_pods, suite.cluster, profile.cluster.namespace)
+    pods_of = partial(list_owned_pods, suite.cluster)
+    namespaces = map(narrowed.namespace_of, names)
     try:
         with ThreadPoolExecutor(_CONCURRENT_REQUESTS) as pool:
-            pods = list(chain.from_iterable(pool.map(pods_of, [workloads[name] for name in names])))
+            pods = list(chain.from_iterable(pool.map(pods_of, namespaces, [workloads[name] for name in names])))
     except ApiError:
         return []
     images: set[str] = set()

@@ -86,11 +86,16 @@ def autoscaled_workload(profile: Profile) -> str:
     return next(name for name, entry in profile.entries.items() if entry.autoscaler is expected)
 
 
+def autoscaler_namespace(profile: Profile) -> str:
+    """Return the namespace of the profile's autoscaler and its workload."""
+    return profile.namespace_of(autoscaled_workload(profile))
+
+
 def read_pod_metrics(system: Installation) -> PodMetrics:
     """Read the total CPU and memory usage of the autoscaled pods, and the age of each pod's metrics."""
     selector = system.profile.entry(autoscaled_workload(system.profile)).selector
     try:
-        bodies = system.cluster.list("podmetrics", system.namespace, selector)
+        bodies = system.cluster.list("podmetrics", autoscaler_namespace(system.profile), selector)
     except ApiError as error:
         return PodMetrics(error=str(error))
     now = system.cluster.now()
@@ -102,7 +107,9 @@ def read_pod_metrics(system: Installation) -> PodMetrics:
 
 def read_autoscaler(system: Installation) -> AutoscalerView:
     """Read the HPA and the pod metrics that it acts on."""
-    body = find(system.cluster, "horizontalpodautoscalers", system.profile.autoscaler.name, system.namespace)
+    body = find(
+        system.cluster, "horizontalpodautoscalers", system.profile.autoscaler.name, autoscaler_namespace(system.profile)
+    )
     if not body:
         return AutoscalerView(exists=False)
     names = [pod.name for pod in system.parts.ready_pods(autoscaled_workload(system.profile))]

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from holdfast.base.errors import Unknown
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK
-from holdfast.checks.autoscaler.autoscaler import autoscaled_workload, requested_cores
+from holdfast.checks.autoscaler.autoscaler import autoscaled_workload, autoscaler_namespace, requested_cores
 from holdfast.checks.autoscaler.samples import Sampler, ScalingSample
 from holdfast.faults.choice import FaultChoice
 from holdfast.faults.sizes import ReplicasSet
@@ -45,7 +45,7 @@ def scale_out_of_bounds(world: World, side: WrongSize) -> ManualScale:
     fault_injector = injector(world)
     workload = system.profile.entry(autoscaled_workload(system.profile))
     scaled_at = SYSTEM_CLOCK.now()
-    fault_injector.inject(ReplicasSet(system.namespace, workload.name, size), [], [])
+    fault_injector.inject(ReplicasSet(autoscaler_namespace(system.profile), workload.name, size), [], [])
     return ManualScale(size, scaled_at, sampler)
 
 

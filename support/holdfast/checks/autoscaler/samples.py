@@ -51,7 +51,7 @@ class Sampler:
         """Take, store and return one sample. Raise ApiError if the API server does not respond."""
         system = self._system
         name = autoscaled_workload(system.profile)
-        workload = objects_of(system.cluster, system.namespace, system.profile.entry(name))[0]
+        workload = objects_of(system.cluster, system.profile.namespace_of(name), system.profile.entry(name))[0]
         pods = [pod for pod in system.parts.pods(name) if not pod.leaving]
         metrics = read_pod_metrics(system)
         probe_errors = {

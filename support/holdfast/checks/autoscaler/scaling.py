@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass
 
+from holdfast.checks.autoscaler.autoscaler import autoscaler_namespace
 from holdfast.kube import Json, control_plane
 from holdfast.kube.lookups import find
 from holdfast.scenario.platform.installation import Installation
@@ -71,7 +72,9 @@ def _max_pods_removed(policy: Json, size: int) -> int:
 def read_settings(system: Installation) -> ScalingSettings:
     """Read the scaling settings from the cluster. Use Kubernetes' defaults if there is no HPA."""
     autoscaler, platform = system.profile.autoscaler, system.profile.cluster.times
-    spec = find(system.cluster, "horizontalpodautoscalers", autoscaler.name, system.namespace).get("spec", {})
+    spec = find(system.cluster, "horizontalpodautoscalers", autoscaler.name, autoscaler_namespace(system.profile)).get(
+        "spec", {}
+    )
     down = spec.get("behavior", {}).get("scaleDown", {})
     return ScalingSettings(
         metrics_resolution=control_plane.metrics_resolution(system.cluster, platform.metrics_s),

@@ -156,7 +156,7 @@ def read_secrets(system: Installation) -> DataByObject:
 
 def _required_secret_keys(system: Installation) -> Iterator[tuple[str, str]]:
     """Yield (Secret, key) for each non-optional secretKeyRef, without which a new pod cannot start."""
-    for entry in system.profile.entries.values():
+    for entry in system.profile.entries_in(system.profile.cluster.namespace).values():
         try:
             body = objects_of(system.cluster, system.namespace, entry)[0]
         except NotFound:

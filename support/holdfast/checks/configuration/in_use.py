@@ -117,7 +117,9 @@ def _read_pod_environments(
         raise Unknown(f"{workload.name} has no ready pod")
     for body in ready:
         name = body["metadata"]["name"]
-        result = system.cluster.exec(system.namespace, name, _ENVIRONMENT, container=workload.container, within=10.0)
+        result = system.cluster.exec(
+            system.profile.namespace_of(entry_name), name, _ENVIRONMENT, container=workload.container, within=10.0
+        )
         if result.code or not result.stdout:
             raise Unknown(f"the environment of {name} cannot be read: {result.stderr[-200:]}")
         variables = [entry.partition("=") for entry in result.stdout.split("\0") if entry]

@@ -99,15 +99,19 @@ def _correlate_with_terminations(
 ) -> list[str]:
     """Return a cause for each workload whose pod terminations coincide with more than half of the failed requests."""
     try:
-        events = system.cluster.list("events", system.namespace, fields="reason=Killing")
+        events = {
+            namespace: system.cluster.list("events", namespace, fields="reason=Killing")
+            for namespace in set(map(system.profile.namespace_of, workloads))
+        }
     except ApiError:
         return []
     clock_offset = precise_timestamp(system.cluster.now()) - SYSTEM_CLOCK.now()
     causes = []
     for workload in workloads:
         stop_times = []
-        for event in events:
-            if _workload_of_pod(system, event["involvedObject"]["name"]) != workload:
+        namespace = system.profile.namespace_of(workload)
+        for event in events[namespace]:
+            if _workload_of_pod(system, namespace, event["involvedObject"]["name"]) != workload:
                 continue
             if timestamp := last_timestamp(event):
                 stop_times.append(datetime.fromisoformat(timestamp).timestamp() - clock_offset)
@@ -124,10 +128,10 @@ def _correlate_with_terminations(
     return causes
 
 
-def _workload_of_pod(system: Installation, pod: str) -> str:
+def _workload_of_pod(system: Installation, namespace: str, pod: str) -> str:
     """Return the workload whose name is the longest prefix of the pod's name, or "". The pod may already be gone."""
     matches = {}
-    for workload, entry in system.profile.entries.items():
+    for workload, entry in system.profile.entries_in(namespace).items():
         for name in entry.names:
             if pod.startswith(f"{name}-"):
                 matches[name] = workload
@@ -151,7 +155,8 @@ def _services_with_unready_endpoints(system: Installation) -> list[str]:
     in_front: set[str] = set()
     for site in system.profile.web.values():
         for workload in site.workloads:
-            in_front.update(system.service_reader.services_of(workload))
+            if not system.profile.shared_name(workload):
+                in_front.update(system.service_reader.services_of(workload))
     specs = {body["metadata"]["name"]: body["spec"] for body in system.cluster.list("services", system.namespace)}
     publishing = {name for name, spec in specs.items() if spec.get(_UNREADY)}
     return sorted(name for name in in_front & publishing if specs[name].get("clusterIP") != "None")

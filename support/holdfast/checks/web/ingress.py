@@ -55,6 +55,8 @@ def paths_of_other_backends(system: Installation, site: Web) -> dict[str, str]:
     page_services = {route.service for route in routes_for_request(routes, site.hostname, site.page)}
     path_by_workload = {}
     for workload in site.workloads:
+        if system.profile.shared_name(workload):  # these routes lead to the Services of their own namespace
+            continue
         services = set(system.service_reader.services_of(workload))
         paths = [route.path for route in routes_for_host(routes, site.hostname) if route.service in services]
         if paths and page_services.isdisjoint(services):

@@ -83,7 +83,8 @@ def _website_services(system: Installation) -> list[str]:
     existing = {body["metadata"]["name"] for body in system.cluster.list("services", system.namespace)}
     names: list[str] = []
     for workload in system.profile.site.workloads:
-        names.extend(system.service_reader.services_of(workload))
+        if not system.profile.shared_name(workload):
+            names.extend(system.service_reader.services_of(workload))
     names.append(system.profile.site.host.partition(":")[0])  # even if its selector matches none of the workloads
     return [name for name in dict.fromkeys(names) if name in existing]
 
@@ -102,7 +103,7 @@ def _diagnose_failed_pages(system: Installation, pages: Collection[HttpResponse]
 
 def _describe_foreign_endpoints(system: Installation) -> list[str]:
     """Return a message for each pod behind the website's Services that belongs to no workload of the profile."""
-    known_pods = {pod.name for pod in all_pods(system)}
+    known_pods = {pod.name_from(system.namespace) for pod in all_pods(system)}
     problems = []
     for service in _website_services(system):
         for name in sorted(system.service_reader.pods_behind(service) - known_pods):
@@ -114,7 +115,8 @@ def _describe_blocking_policies(system: Installation) -> list[str]:
     """Return a message if NetworkPolicies keep the ingress controller from reaching the website's front workload."""
     site = system.profile.site
     all_policies = system.cluster.list("networkpolicies", system.namespace)
-    pods = system.parts.pods(site.workloads[0]) if site.workloads else []
+    own_workloads = [name for name in site.workloads if not system.profile.shared_name(name)]
+    pods = system.parts.pods(own_workloads[0]) if own_workloads else []
     if not pods:
         return []
     policies = isolating_policies(all_policies, pods[0].labels)
@@ -126,7 +128,7 @@ def _describe_blocking_policies(system: Installation) -> list[str]:
     may_admit_controller = peers and site.entrance == system.namespace
     if policies and same_namespace_only and not may_admit_controller:
         names = ", ".join(policy["metadata"]["name"] for policy in policies)
-        return [f"the NetworkPolicy {names} admits nothing from other namespaces to {the(site.workloads[0])}"]
+        return [f"the NetworkPolicy {names} admits nothing from other namespaces to {the(own_workloads[0])}"]
     return []
 
 

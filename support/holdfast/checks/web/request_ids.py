@@ -10,6 +10,7 @@ from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.checks.web.logs import LOG_DELAY_S
 from holdfast.checks.web.request_logs import logged_every_request, read_request_logs
 from holdfast.clients.http import HttpResponse
+from holdfast.kube.references import resolve
 from holdfast.report.redaction import encoded_forms
 from holdfast.scenario.inspections.results import HttpResponses
 from holdfast.scenario.platform.installation import Installation
@@ -75,9 +76,9 @@ def _read_recent_logs(system: Installation) -> Mapping[str, str]:
     pods = {}
     for workload in system.profile.workloads:
         for pod in system.parts.pods(workload):
-            pods[pod.name] = system.profile.entry(workload)
+            pods[pod.name_from(system.namespace)] = system.profile.entry(workload)
     return {
-        name: system.cluster.logs(system.namespace, name, entry.container, since_s=_RECENT_S)
+        name: system.cluster.logs(*resolve(name, system.namespace), entry.container, since_s=_RECENT_S)
         for name, entry in pods.items()
     }
 

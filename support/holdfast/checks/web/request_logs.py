@@ -16,6 +16,7 @@ from holdfast.base.waiting import throughout
 from holdfast.checks.web.logs import LOG_DELAY_S, parse_json_line
 from holdfast.clients.http import HttpResponse, request_id
 from holdfast.kube import ApiError
+from holdfast.kube.references import resolve
 from holdfast.scenario.inspections.results import HttpResponses, TimedResponses
 from holdfast.scenario.platform.installation import Installation, Versions
 from holdfast.scenario.world import World
@@ -59,8 +60,12 @@ def request_from_front_pod(system: Installation) -> CustomerRequests:
     if not pods:
         raise Unknown(f"the {front} has no ready pod to send the request from")
     ((service, ports),) = system.profile.entry(serving).services.items()
+    if system.profile.shared_name(front):
+        service += f".{system.namespace}"
     urls = [f"http://{service}:{port}{system.version_page}" for port in sorted(ports)]
-    return CustomerRequests([_curl(system, pods[0].name, container, url) for url in urls], [serving])
+    return CustomerRequests(
+        [_curl(system, pods[0].name_from(system.namespace), container, url) for url in urls], [serving]
+    )
 
 
 def _curl(system: Installation, pod: str, container: str, url: str) -> HttpResponse:
@@ -68,7 +73,7 @@ def _curl(system: Installation, pod: str, container: str, url: str) -> HttpRespo
     sent_id = request_id(system.run)
     command = ["curl", "-s", "-S", "--noproxy", "*", "--max-time", "5", "-H", f"X-Request-ID: {sent_id}"]
     command += ["-w", f"\n{_MARK}%{{http_code}} %{{time_total}}", url]
-    result = system.cluster.exec(system.namespace, pod, command, container=container)
+    result = system.cluster.exec(*resolve(pod, system.namespace), command, container=container)
     text, _, trailer = result.stdout.rpartition(f"\n{_MARK}")
     status, seconds = trailer.split() if trailer else ("0", "0")
     return HttpResponse("GET", url, int(status), text, {"x-request-id": sent_id}, float(seconds), result.stderr.strip())
@@ -131,7 +136,7 @@ def read_request_logs(system: Installation, requests: TimedResponses, workloads:
     ids_by_pod, max_lines = {}, {}
     for workload in workloads:
         container = system.profile.entry(workload).container
-        pods = [pod.name for pod in system.parts.ready_pods(workload)]
+        pods = [pod.name_from(system.namespace) for pod in system.parts.ready_pods(workload)]
         lines = {pod: _lines_by_id(system, pod, container, requests.ids) for pod in pods}
         ids_by_pod[workload] = {pod: frozenset(counts) for pod, counts in lines.items()}
         max_lines[workload] = max(sum(lines.values(), Counter()).values(), default=0)
@@ -141,7 +146,7 @@ def read_request_logs(system: Installation, requests: TimedResponses, workloads:
 def _lines_by_id(system: Installation, pod: str, container: str, wanted: frozenset[str]) -> Counter[str]:
     """Count the container's recent JSON log lines for each of the wanted request IDs."""
     try:
-        text = system.cluster.logs(system.namespace, pod, container, since_s=_RECENT_S)
+        text = system.cluster.logs(*resolve(pod, system.namespace), container, since_s=_RECENT_S)
     except ApiError as error:
         raise Unknown(f"the log of {pod} cannot be read: {error}") from error
     logged = (str(parse_json_line(line).get("request_id")) for line in text.splitlines() if '"request_id"' in line)

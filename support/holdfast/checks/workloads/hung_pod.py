@@ -72,7 +72,7 @@ def ready_endpoint_ips(system: Installation, workload: str = "") -> set[str]:
     if not services:
         raise Unknown(f"no Service leads to {the(name)}, so it has no endpoints to check")
     labels = f"{_SERVICE_NAME_LABEL}={services[0]}"
-    slices = system.cluster.list("endpointslices", system.namespace, labels=labels)
+    slices = system.cluster.list("endpointslices", system.profile.namespace_of(name), labels=labels)
     addresses: set[str] = set()
     for body in slices:
         for endpoint in body.get("endpoints") or []:

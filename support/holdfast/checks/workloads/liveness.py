@@ -104,19 +104,19 @@ def read_container_state(system: Installation, workload: str, pod: Pod) -> Conta
 
 def _main_container(system: Installation, workload: str, pod: Pod) -> ContainerRef:
     entry = system.profile.entry(workload)
-    return ContainerRef(system.namespace, pod.name, entry.container, entry.port)
+    return ContainerRef(system.profile.namespace_of(workload), pod.name, entry.container, entry.port)
 
 
 def _liveness_events(system: Installation, pod: Pod) -> Sequence[tuple[str, int]]:
     """Return the UID and count of each event about a failed liveness probe of the pod."""
-    events = failed_probes(system.cluster, system.namespace, pod.uid, "liveness")
+    events = failed_probes(system.cluster, pod.namespace or system.namespace, pod.uid, "liveness")
     return [(str(event["metadata"]["uid"]), int(event.get("count") or 1)) for event in events]
 
 
 def _liveness_command(system: Installation, workload: str) -> str:
     """Return the command of the workload's exec liveness probe, or "" if it has none."""
     entry = system.profile.entry(workload)
-    body = objects_of(system.cluster, system.namespace, entry)[0]
+    body = objects_of(system.cluster, system.profile.namespace_of(workload), entry)[0]
     containers = body["spec"]["template"]["spec"]["containers"]
     probe: dict[str, Any] = next(
         (container.get("livenessProbe", {}) for container in containers if container["name"] == entry.container), {}

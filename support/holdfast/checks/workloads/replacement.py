@@ -260,7 +260,7 @@ def _evict_two(world: World, workload: Workload, *, alongside: bool) -> Eviction
     `alongside` says that the scenario has already injected another fault. Raise Unknown if there are fewer than two
     pods.
     """
-    system, pods = world.installation, workload.evictable()
+    system, pods = workload.system, workload.evictable()
     if len(pods) < 2:  # a second one must be evicted
         problem = f"{workload.name} has fewer than two pods to evict"
         if system.parts.state(workload.name).desired == 1:

@@ -193,14 +193,14 @@ def _roll_out(
     system, traffic = world.installation, world.traffic
     name = workload or system.application
     entry = system.profile.entry(name)
-    if reason := why_cannot_roll_out(system.cluster, system.namespace, entry):
+    if reason := why_cannot_roll_out(system.cluster, system.profile.namespace_of(name), entry):
         raise Skipped(reason)
     start_counting_requests(world)
     old, state = system.parts.ready_pods(name), system.parts.state(name)
     fault_injector, at = injector(world), SYSTEM_CLOCK.now()
     kind = f"{entry.kind.lower()}s"
     fault = RolloutFault(
-        system.namespace,
+        system.profile.namespace_of(name),
         entry.name,
         change,
         description,
@@ -218,7 +218,7 @@ def _roll_out(
 def read_rollout(system: Installation, workload: str = "") -> Rollout:
     """Read the current rollout state of a workload, by default the application."""
     name = workload or system.application
-    bodies = objects_of(system.cluster, system.namespace, system.profile.entry(name))
+    bodies = objects_of(system.cluster, system.profile.namespace_of(name), system.profile.entry(name))
     body = min(bodies, key=rolled_out) if bodies[1:] else bodies[0]
     sibling_replicas = sum(desired_pod_count(other) for other in bodies if other is not body)
     return Rollout(body, system.parts.pods(name), frozenset(ready_endpoint_ips(system, name)), sibling_replicas)

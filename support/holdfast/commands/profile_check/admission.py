@@ -132,7 +132,7 @@ def _pull_warnings(result: ProfileCheckResult, cluster: Cluster, dry_runs: DryRu
     names_by_reason: dict[str, list[str]] = {}
     for name, entry in profile.entries.items():
         try:
-            for pod in list_owned_pods(cluster, profile.cluster.namespace, entry)[:1]:
+            for pod in list_owned_pods(cluster, profile.namespace_of(name), entry)[:1]:
                 names_by_reason.setdefault(pull_warning(cluster, pod, dry_runs.source), []).append(name)
         except ApiError:  # already reported as a difference from the profile
             continue

@@ -38,7 +38,7 @@ from holdfast.runner import on_request, rbac
 from holdfast.runner.cluster_setup import create_guards
 from holdfast.runner.feature_targets import FeatureTarget, targets_of_file
 from holdfast.runner.lifecycle import require_testable_namespace
-from holdfast.runner.needs import NeedsChecker, effective_needs
+from holdfast.runner.needs import NeedsChecker, effective_needs, why_subject_is_protected
 from holdfast.runner.tags import Tag, needs, promise_ids, why_disabled
 from holdfast.scenario.platform.services import ServiceReader
 from holdfast.scenario.platform.workloads import WorkloadReader, WorkloadState
@@ -110,6 +110,8 @@ class ProfileCheckResult:
         if self.profile:
             for name, store in self.profile.external_stores.items():
                 yield f"Outside the cluster: {name}, at {store.external}."
+            for namespace in self.profile.namespaces[1:]:
+                yield f"In the namespace {namespace}: {', '.join(self.profile.entries_in(namespace))}."
         if self.wake_command:
             yield f"The system is scaled to zero. To start it, run `{self.wake_command}`."
         yield from _titled_list("Different from the profile:", self.differences)
@@ -175,7 +177,8 @@ def _compare_with_cluster(live: Cluster, platform: ClusterProvider, name: str, p
         problems[description] = _result_or_error(run_check)
     unreachable: list[str] = []
     for entry, store in profile.stores.items():
-        endpoint_problems = _result_or_error(partial(find_endpoint_problems, cluster, namespace, store, asleep=asleep))
+        check_endpoints = partial(find_endpoint_problems, cluster, profile.namespace_of(entry), store, asleep=asleep)
+        endpoint_problems = _result_or_error(check_endpoints)
         if messages := _difference_messages("its endpoints", endpoint_problems):
             unreachable.append(entry)
             problems[f"the endpoints of {entry}"] = [f"{entry}: {message}" for message in messages]
@@ -190,7 +193,9 @@ def _compare_with_cluster(live: Cluster, platform: ClusterProvider, name: str, p
     node_wide_tags = _DRAIN_AND_ZONE_TAGS if platform.node_faults else _DRAIN_AND_ZONE_TAGS | _NODE_FAULT_TAGS
     if any(tags & node_wide_tags for _, tags in runnable):
         disrupted.update(profile.entries)
-    targets = {entry: state for entry, state in states.items() if entry in disrupted}
+    targets = {
+        entry: state for entry, state in states.items() if entry in disrupted and not profile.why_no_faults_on(entry)
+    }
     cordon_refusals, all_cordoned = _check_cordoned_nodes(cluster, targets) if targets else ([], False)
     namespace_objects = read_namespace(cluster, namespace)
     return ProfileCheckResult(
@@ -240,9 +245,13 @@ def _network_policy_warnings(
     cluster: Cluster, profile: Profile, states: Mapping[str, WorkloadState | ApiError]
 ) -> Iterator[str]:
     """Yield a warning for each workload whose NetworkPolicies would block the observer."""
-    namespace = profile.cluster.namespace
-    network_policies = _result_or_error(partial(cluster.list, "networkpolicies", namespace))
+    policies_by_namespace = {
+        namespace: _result_or_error(partial(cluster.list, "networkpolicies", namespace))
+        for namespace in profile.namespaces
+    }
     for name, state in states.items():
+        namespace = profile.namespace_of(name)
+        network_policies = policies_by_namespace[namespace]
         if network_policies and not isinstance(network_policies, ApiError) and isinstance(state, WorkloadState):
             entry = profile.entry(name)
             ports = list(filter(None, (entry.port, entry.manager_port if isinstance(entry, Server) else 0)))
@@ -289,9 +298,12 @@ def _reference_checks(
             return problems
 
         yield "the Services", check_addresses
-    store_settings = {name: store.model_dump() for name, store in profile.stores.items()}
-    for secret in sorted(set(_secret_references(store_settings | profile.own))):
-        yield f"the Secret of {secret}", partial(_check_secret_key, cluster, namespace, secret)
+    secrets = {(namespace, secret) for secret in _secret_references(profile.own)}
+    for name, store in profile.stores.items():
+        secrets.update((profile.namespace_of(name), secret) for secret in _secret_references(store.model_dump()))
+    for secret_namespace, secret in sorted(secrets):
+        where = "" if secret_namespace == namespace else f" in {secret_namespace}"
+        yield f"the Secret of {secret}{where}", partial(_check_secret_key, cluster, secret_namespace, secret, where)
     for entry_name, entry in profile.entries.items():
         if entry.min_pods > 1 and not (asleep or entry.owner or entry.operated):
             yield (
@@ -302,13 +314,17 @@ def _reference_checks(
             name = entry.autoscaler.name
             yield (
                 f"the autoscaler of {entry_name}",
-                partial(_check_object_exists, cluster, "horizontalpodautoscalers", name, namespace),
+                partial(
+                    _check_object_exists, cluster, "horizontalpodautoscalers", name, profile.namespace_of(entry_name)
+                ),
             )
-    for store in profile.stores.values():
+    for name, store in profile.stores.items():
+        if profile.why_no_faults_on(name):
+            continue
         for restore_namespace in store.restore_namespaces():
             yield (
                 f"the namespace {restore_namespace}",
-                partial(restore_namespace_problems, cluster, namespace, restore_namespace),
+                partial(restore_namespace_problems, cluster, profile.namespace_of(name), restore_namespace),
             )
     for name, site in profile.web.items():
         if site.service:
@@ -333,14 +349,14 @@ def _check_object_exists(cluster: Cluster, kind: str, name: str, namespace: str)
     return []
 
 
-def _check_secret_key(cluster: Cluster, namespace: str, reference: str) -> Sequence[str]:
+def _check_secret_key(cluster: Cluster, namespace: str, reference: str, where: str = "") -> Sequence[str]:
     """Return an error message in a list if `<secret>/<key>` does not exist, and otherwise an empty list."""
     name, _, key = reference.partition("/")
     try:
         keys = sorted(cluster.get("secrets", name, namespace).get("data") or {})
     except NotFound:
-        return [f"there is no Secret {name}, which the profile names"]
-    return [] if key in keys else [f"the Secret {name} has no key {key}; it has {', '.join(keys) or 'none'}"]
+        return [f"there is no Secret {name}{where}, which the profile names"]
+    return [] if key in keys else [f"the Secret {name}{where} has no key {key}; it has {', '.join(keys) or 'none'}"]
 
 
 def _check_unlisted_statefulsets(
@@ -348,7 +364,7 @@ def _check_unlisted_statefulsets(
 ) -> Sequence[str]:
     """Return advice if an entry has too few pods and its selector matches StatefulSets that it does not list."""
     entry = profile.entry(name)
-    pods = cluster.list("pods", profile.cluster.namespace, entry.selector) if entry.statefulset else []
+    pods = cluster.list("pods", profile.namespace_of(name), entry.selector) if entry.statefulset else []
     owner_names: set[str] = set()
     for pod in pods:
         if not is_finished(pod):
@@ -406,8 +422,9 @@ def _plan_scenarios(
                     for tag in effective_needs(required_tags)
                     if tag.name not in _TAGS_CHECKED_BY_EXEC or target in feature_targets[:_MAX_NAMED_TARGETS]
                 ]
-                if reason := reason or why_skipped(tags_to_check, partial(unmet_need, target.entry), profile):
-                    skipped.setdefault(reason, []).append(Skip(ids or [title], bare_name_of(scenario)))
+                skip_reason = reason or why_skipped(tags_to_check, partial(unmet_need, target.entry), profile)
+                if skip_reason := skip_reason or why_subject_is_protected(profile, target.entry, tags):
+                    skipped.setdefault(skip_reason, []).append(Skip(ids or [title], bare_name_of(scenario)))
                 else:
                     runnable.append((title, tags))
                     if tags & _DISRUPTIVE_TAGS:
@@ -450,8 +467,8 @@ def _describe_disruptions(
 
 def _ephemeral_container_warnings(cluster: Cluster, profile: Profile) -> Iterator[str]:
     """Yield a warning if the account may not add ephemeral containers, which some crashes need."""
-    permission = ephemeral_container_permission(profile.cluster.namespace)
-    if find_missing_permissions(cluster, [permission]):
+    permissions = [ephemeral_container_permission(namespace) for namespace in profile.fault_namespaces]
+    for permission in find_missing_permissions(cluster, permissions):
         yield (
             f"This account may not {permission}: a crash of process 1, or in an image without a shell, "
             "would be skipped. `holdfast rights` prints the roles to grant."
@@ -489,9 +506,8 @@ def _run_preflight_checks(
     refusals: list[Refusal] = []
     checks = [partial(rbac.require_permissions, cluster, profile, groups)]
     if any(tags & _DISRUPTIVE_TAGS for _, tags in runnable):
-        checks.append(
-            partial(create_guards(cluster, profile, "check").check_cluster_and_namespace, profile.cluster.namespace)
-        )
+        guards = create_guards(cluster, profile, "check")
+        checks.extend(partial(guards.check_cluster_and_namespace, namespace) for namespace in profile.fault_namespaces)
     for run_check in checks:
         try:
             run_check()

@@ -189,7 +189,7 @@ def _test_entry(suite: Suite, deadline: Deadline, facts: _StoreFacts, name: str)
             return problems, ""
         if isinstance(store, LedStore):
             facts.primaries[name] = store.leading()
-        if facts.namespace:
+        if facts.namespace and not suite.profile.shared_name(name):
             store.namespace_objects = facts.namespace
         pod_findings = (finding for finding in facts.findings.get(name, ()) if finding.rule in _POD_HEALTH_RULES)
         facts.findings[name] = [*pod_findings, *store.findings(Deadline(MEMBER_QUERY_TIMEOUT_S))]

@@ -11,6 +11,7 @@ import sys
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import partial
+from itertools import chain
 from pathlib import Path
 
 from hamcrest import equal_to
@@ -82,7 +83,8 @@ def behave(
     }
     run = _Run(job, profiles, arguments, variables, Path(environment[RUN_DIR_VARIABLE]) / "results", steps)
     # The pod registers the run only while behave runs, but an uninstall must also wait until the results are fetched.
-    presence.begin(cluster, environment["HOLDFAST_RUN"], {profile.cluster.namespace for profile in profiles.values()})
+    namespaces = chain.from_iterable(profile.written_namespaces for profile in profiles.values())
+    presence.begin(cluster, environment["HOLDFAST_RUN"], set(namespaces))
     try:
         with interrupts.handle_signals(interrupts.raise_keyboard_interrupt), job.running(source):
             return run.run_to_completion()
@@ -319,9 +321,9 @@ class _Run:
             """Return the number of unready pods, run Leases and active faults."""
             unready = 0
             for profile in self.profiles.values():
-                for entry in profile.entries.values():
+                for name, entry in profile.entries.items():
                     unready += sum(
-                        not is_ready(pod) for pod in list_owned_pods(cluster, profile.cluster.namespace, entry)
+                        not is_ready(pod) for pod in list_owned_pods(cluster, profile.namespace_of(name), entry)
                     )
             return unready + len([*RunLease(cluster, "").other_lease_names(), *intents.read_all(cluster)])
 

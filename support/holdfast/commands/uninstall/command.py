@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 from collections.abc import Callable, Collection
+from itertools import chain
 
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.clusters import choice
@@ -43,8 +44,9 @@ def uninstall(uninstaller: Uninstaller, platform: ClusterProvider, profiles: Col
     Objects that other teams use are kept. Raises Refusal, ApiError, NotInstalled or ObserverError.
     """
     cluster, namespaces = uninstaller.cluster, {profile.cluster.namespace for profile in profiles}
+    other_namespaces = set(chain.from_iterable(profile.namespaces[1:] for profile in profiles))
     _check_cluster_fingerprint(cluster, profiles)
-    initial_runs = ClusterRuns.read(cluster, namespaces)
+    initial_runs = ClusterRuns.read(cluster, namespaces, other_namespaces)
     runs = team_objects.end_runs(uninstaller, platform, initial_runs)
     ended_runs = initial_runs.own_runs | runs.own_runs
     team_objects.await_fault_pods(uninstaller, runs.without_foreign_faults(ended_runs))
@@ -56,7 +58,7 @@ def uninstall(uninstaller: Uninstaller, platform: ClusterProvider, profiles: Col
     with presence.removing(cluster, in_turn=True) if will_modify else contextlib.nullcontext():
         # Read under the lock: a run that is not seen here waits until the block has ended, and of two teams that
         # uninstall at once the second one sees that it is the last.
-        runs = ClusterRuns.read(cluster, namespaces)
+        runs = ClusterRuns.read(cluster, namespaces, other_namespaces)
         if will_modify and (new_runs := runs.own_runs & runs.alive):
             raise team_objects.active_run_error(min(new_runs))
         teams = OtherTeams.find_except(cluster, namespaces)
@@ -69,6 +71,7 @@ def uninstall(uninstaller: Uninstaller, platform: ClusterProvider, profiles: Col
             workloads.remove_legacy_agents(uninstaller, teams, busy_reason)
         for profile in profiles:
             team_objects.remove_restore_roles(uninstaller, profile)
+            team_objects.remove_guest_roles(uninstaller, profile)
         team_objects.remove_roles(uninstaller, runs)
         if will_modify:
             presence.forget(cluster, ended_runs)

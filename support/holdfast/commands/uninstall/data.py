@@ -14,6 +14,7 @@ from holdfast.commands.profile_check.connection_tests import CONNECTION_ERRORS, 
 from holdfast.commands.uninstall.removal import Uninstaller
 from holdfast.commands.uninstall.workloads import detect_legacy_run
 from holdfast.failover.base_store import find_any_store
+from holdfast.observer import presence
 from holdfast.observer.install import INSTANCE, ROLE
 from holdfast.observer.instances import DAEMONSETS, installed_versions, users_of
 from holdfast.observer.observer import Observer, ObserverError
@@ -66,6 +67,15 @@ def remove_data(
         Lazy(reject_faults),
     )
     for name, entry in full_profile.stores.items():
+        if profile.why_no_test_data_in(name):  # any test data there is another team's
+            continue
+        if profile.shared_name(name) and (
+            others := presence.runs_testing(uninstaller.cluster, profile.namespace_of(name))
+        ):
+            uninstaller.report_kept(
+                f"holdfast's own table and keys in {name}", f"the run {others[0]} may be using them"
+            )
+            continue
         world = World(suite, "uninstall", name)
         world.installation = GenericSystem(world)
         world.installation.left_data.ended_runs = ended_runs

@@ -29,9 +29,10 @@ class ClusterRuns:
     alive: frozenset[str]
     leased: frozenset[str]
     faults: Sequence[Intent]
+    other_namespaces: frozenset[str] = frozenset()  # those that entries of these profiles name
 
     @classmethod
-    def read(cls, cluster: Cluster, namespaces: Collection[str]) -> ClusterRuns:
+    def read(cls, cluster: Cluster, namespaces: Collection[str], other_namespaces: Collection[str] = ()) -> ClusterRuns:
         """Read the registered runs, their Leases and their faults from the cluster. Raises ApiError."""
         run_namespaces: dict[str, set[str]] = {}
         entries, faults = presence.entries(cluster), []
@@ -49,7 +50,14 @@ class ClusterRuns:
                 run_namespaces.setdefault(fault.run, set()).update(_namespaces_of(fault))
         alive = {entry.run for entry in entries if entry.alive}
         alive |= {run for run in leases if _is_renewed(cluster, leases[run])}
-        return cls(frozenset(namespaces), run_namespaces, frozenset(alive), frozenset(leases), faults)
+        return cls(
+            frozenset(namespaces),
+            run_namespaces,
+            frozenset(alive),
+            frozenset(leases),
+            faults,
+            frozenset(other_namespaces),
+        )
 
     @property
     def own_runs(self) -> set[str]:
@@ -91,7 +99,8 @@ class ClusterRuns:
         """
         fault_namespaces, run_namespaces = _namespaces_of(fault), {*self.namespaces_by_run.get(fault.run, ())}
         return bool(fault_namespaces & self.own_namespaces) or (
-            fault.run in self.own_runs and (not fault_namespaces or run_namespaces <= self.own_namespaces)
+            fault.run in self.own_runs
+            and (not fault_namespaces or run_namespaces <= self.own_namespaces | self.other_namespaces)
         )
 
 

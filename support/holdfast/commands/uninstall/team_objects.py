@@ -45,7 +45,7 @@ def end_runs(uninstaller: Uninstaller, platform: ClusterProvider, runs: ClusterR
         uninstaller.echo(f"waiting for the end of the run {', '.join(sorted(runs.own_runs & runs.alive))}")
     deadline = Deadline(_HALTED_S if runs.own_runs & runs.leased else _DEAD_S)
     while True:
-        runs = ClusterRuns.read(cluster, runs.own_namespaces)
+        runs = ClusterRuns.read(cluster, runs.own_namespaces, runs.other_namespaces)
         waiting = sorted(runs.alive & (before.own_runs | runs.own_runs))
         if not waiting:
             break
@@ -54,7 +54,7 @@ def end_runs(uninstaller: Uninstaller, platform: ClusterProvider, runs: ClusterR
         SYSTEM_CLOCK.sleep(1.0)
     for line in halt(cluster, platform, runs.own_faults):  # those made meanwhile, and a second try
         uninstaller.echo(line)
-    if left := ClusterRuns.read(cluster, runs.own_namespaces).own_faults:
+    if left := ClusterRuns.read(cluster, runs.own_namespaces, runs.other_namespaces).own_faults:
         raise Refusal(
             f"A fault could not be reverted ({left[0].kind} at {left[0].target}), so nothing was removed.",
             "The janitor keeps trying. Run `holdfast uninstall` again when `holdfast status` shows no fault.",
@@ -115,6 +115,15 @@ def remove_restore_roles(uninstaller: Uninstaller, profile: Profile) -> None:
     if namespaces:
         for namespace in sorted({*namespaces, profile.cluster.namespace}):
             uninstaller.delete("roles", removing.ROLE, namespace)
+
+
+def remove_guest_roles(uninstaller: Uninstaller, profile: Profile) -> None:
+    """Delete the Roles that this profile has given the janitor in its other namespaces."""
+    for namespace in profile.namespaces[1:]:
+        # An opt-in may have been withdrawn since. The team's account then has no access, but an administrator has.
+        if namespace in profile.fault_namespaces or uninstaller.cluster.allowed("get", "roles", namespace):
+            for kind in RBAC_KINDS[:2]:
+                uninstaller.delete(kind, janitor.guest_role_name(profile.cluster.namespace), namespace)
 
 
 def remove_roles(uninstaller: Uninstaller, runs: ClusterRuns) -> None:

@@ -19,6 +19,16 @@ ConfigSnapshot = Mapping[str, Mapping[str, Any]]  # "deployments orders" -> dott
 
 def snapshot_config(system: Installation) -> ConfigSnapshot:
     """Read the labels and settings of the system's objects, without the replica counts that an autoscaler sets."""
+    snapshot = dict(_snapshot_namespace(system))
+    for namespace in system.profile.namespaces[1:]:
+        if namespace in system.profile.fault_namespaces:  # a change elsewhere cannot be due to a fault
+            for name, settings in _snapshot_namespace(system.seen_from(namespace)).items():
+                snapshot[f"{name} in {namespace}"] = settings
+    return snapshot
+
+
+def _snapshot_namespace(system: Installation) -> ConfigSnapshot:
+    """Read the labels and settings of the system's objects in `system.namespace`."""
     objects_by_kind = {kind: system.cluster.list(kind, system.namespace) for kind in _KINDS}
     autoscalers = objects_by_kind["horizontalpodautoscalers"]
     autoscaled = {autoscaler["spec"]["scaleTargetRef"]["name"] for autoscaler in autoscalers}
@@ -53,11 +63,13 @@ def snapshot_related_objects(system: Installation) -> list[object]:
     bodies: list[Mapping[str, Any]] = []
     for kind in kinds:
         bodies.extend(system.cluster.list(kind, system.namespace))
-    for entry in system.profile.entries.values():
+    for name, entry in system.profile.entries.items():
         resource = entry.operated
         if resource:
             with contextlib.suppress(NotFound):
-                bodies.append(system.cluster.get(f"{resource.kind.lower()}s", resource.name, system.namespace))
+                bodies.append(
+                    system.cluster.get(f"{resource.kind.lower()}s", resource.name, system.profile.namespace_of(name))
+                )
     # A Secret has no `spec`, but its resourceVersion shows a change.
     return [(body["metadata"]["name"], body.get("spec") or body["metadata"].get("resourceVersion")) for body in bodies]
 

@@ -117,9 +117,9 @@ def require_test_data_allowed(store: Workload) -> None:
         return
     if missing_opt_in := system.profile.why_no_test_data_in(store.name):
         raise Skipped(missing_opt_in)
-    for other in presence.entries(system.cluster):
-        if other.alive and other.run != system.run and system.namespace in other.namespaces:
-            message = f"Another run ({other.run}) is testing the namespace {system.namespace}."
+    for other in presence.runs_testing(system.cluster, system.namespace):
+        if other != system.run:
+            message = f"Another run ({other}) is testing the namespace {system.namespace}."
             raise Refusal(message, "Nothing was written. Wait until it finishes.", ExitCode.IN_THE_WAY)
 
 

@@ -335,9 +335,10 @@ class Installation:
 
     def owns(self, name: str) -> bool:
         """Return whether the named Kubernetes object belongs to the system under test, and not to a neighbour."""
-        if not self.subject:
+        if not self.subject and self.namespace == self.profile.home_namespace:
             return True
-        return any(name in entry.names or name in entry.services for entry in self.profile.entries.values())
+        entries = self.profile.entries_in(self.namespace).values()
+        return any(name in entry.names or name in entry.services for entry in entries)
 
     def clients(self) -> ClientTimeouts:
         """Return the client timeouts that add to a failover's downtime.

@@ -9,6 +9,7 @@ from holdfast.base.english import format_value
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.kube import Cluster, Json
 from holdfast.kube.lookups import find
+from holdfast.kube.references import reference_to
 from holdfast.observer.observer import Observer
 from holdfast.profiles import Profile
 from holdfast.profiles.stores import Server
@@ -95,8 +96,11 @@ class ServiceReader:
         """Read the state of every Service in the profile."""
         states = []
         for workload, entry in self._profile.entries.items():
+            namespace = self._profile.namespace_of(workload)
+            reader = ServiceReader(self._cluster, self._profile.seen_from(namespace), self._parts)
             for service, ports in entry.services.items():
-                states.append(self._read_service(workload, service, ports))
+                state = reader._read_service(workload, service, ports)
+                states.append(replace(state, name=reference_to(namespace, service, self._namespace)))
         return states
 
     def endpoints_of(self, service: str) -> list[ServiceEndpoint]:
@@ -115,7 +119,7 @@ class ServiceReader:
             return list(in_profile)
         pods = self._parts.pods(part)
         names = []
-        for service in self._cluster.list("services", self._namespace):
+        for service in self._cluster.list("services", self._profile.namespace_of(part)):
             selector = service["spec"].get("selector")
             if selector and any(_has_labels(pod, selector) for pod in pods):
                 names.append(service["metadata"]["name"])

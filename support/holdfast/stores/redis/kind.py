@@ -231,10 +231,10 @@ def _why_servers_cannot_freeze(cluster: Cluster, profile: Profile) -> str:
 
     This affects only Cluster mode, because any other Redis can fall back to CLIENT PAUSE.
     """
-    namespace = profile.cluster.namespace
     if not why_no_agent(cluster, profile):
         return ""
-    for entry in profile.section(CACHE).values():
+    for name, entry in profile.section(CACHE).items():
+        namespace = profile.namespace_of(name)
         if not getattr(entry, "cluster", None):
             continue
         for pod in list_owned_pods(cluster, namespace, entry):

@@ -219,10 +219,10 @@ def _can_be_scaled(cluster: Cluster, namespace: str, redis: RedisSection) -> boo
 
 def why_no_sentinel_can_stop(cluster: Cluster, profile: Profile) -> str:
     """Return why no Sentinel can be stopped without also stopping a Redis server, or an empty string if one can."""
-    namespace = profile.cluster.namespace
     if not why_no_agent(cluster, profile):
         return ""
-    for redis in profile.section(CACHE).values():
+    for name, redis in profile.section(CACHE).items():
+        namespace = profile.namespace_of(name)
         entry = getattr(redis, "sentinel", None)
         if not entry or _can_be_scaled(cluster, namespace, redis):
             continue

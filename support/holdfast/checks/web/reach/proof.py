@@ -118,7 +118,7 @@ def _read_tcp_states(system: Installation, name: str) -> dict[str, TcpState]:
 
     def read(pod: Json) -> TcpState | None:
         for container in pod["spec"]["containers"]:  # they share one network, so any with `cat` will do
-            output = exec_output(system.cluster, system.namespace, pod, container["name"], COMMAND)
+            output = exec_output(system.cluster, system.profile.namespace_of(name), pod, container["name"], COMMAND)
             if state := parse_tcp_state(output or ""):
                 return state
         return None

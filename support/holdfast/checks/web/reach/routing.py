@@ -44,6 +44,7 @@ class Routing:
 
 def infer_routing(system: Installation, workload: str, observer_node: str, *, sends_cookies: bool) -> Routing:
     """Return which ready pods of a workload can receive requests that come from the observer's node."""
+    system = system.at(workload)
     site, pods = system.profile.site, system.parts.ready_pods(workload)
     names = system.service_reader.services_of(workload)
     all_routes = _routes_to(system, names)

@@ -43,7 +43,7 @@ class Admission:
                 if by_agent:
                     dry_runs.node_agent(pod.node)
                 else:
-                    self._check_api_request(dry_runs, hit, name, pod)
+                    self._check_api_request(dry_runs.seen_from(pod.namespace), hit, name, pod)
 
     def _check_api_request(self, dry_runs: DryRuns, hit: Hit, name: str, pod: Pod) -> None:
         """Dry-run the API request that injects the planned fault `hit`, such as a deletion or an eviction."""
@@ -65,7 +65,9 @@ class Admission:
     def check_fault(self, fault: Fault, name: str) -> None:
         """Dry-run the scale-down or the node agent's pod, if `fault` needs one for the workload `name`."""
         if self._dry_runs and isinstance(fault, ScaledDown):
-            self._dry_runs.scaling(fault.workload, fault.name, lambda _: fault.remaining_replicas)
+            self._dry_runs.seen_from(fault.namespace).scaling(
+                fault.workload, fault.name, lambda _: fault.remaining_replicas
+            )
         elif self._dry_runs and isinstance(fault, AgentFault) and (pod := self._first_scheduled_pod(name)):
             self._dry_runs.node_agent(pod.node)
 
@@ -79,7 +81,7 @@ class Admission:
         with contextlib.suppress(ApiError):
             if pod := self._first_scheduled_pod(name):
                 self.check_ephemeral_container(
-                    ContainerRef(self._system.namespace, pod.name, self._system.profile.entry(name).container)
+                    ContainerRef(pod.namespace, pod.name, self._system.profile.entry(name).container)
                 )
 
     def _kind_and_name(self, name: str) -> tuple[str, str]:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection
 
 from holdfast.kube import Cluster, Json
+from holdfast.kube.references import reference_to
 from holdfast.kube.workloads import is_finished
 
 CORDON_WARNING = (
@@ -17,7 +18,7 @@ _PRIMARY_ROLES = ("primary", "master", "leader")
 def foreign_primaries(cluster: Cluster, node: str, namespace: str, profile_pods: Collection[str]) -> list[str]:
     """Return `namespace/name` of each pod on the node that is labelled as a primary. Raises ApiError.
 
-    The `profile_pods` in `namespace` are left out.
+    The `profile_pods`, as named from `namespace`, are left out.
     """
     pods = cluster.list("pods", fields=f"spec.nodeName={node}")
     primaries = [pod["metadata"] for pod in pods if pod["spec"].get("nodeName") == node and _is_primary(pod)]
@@ -25,7 +26,7 @@ def foreign_primaries(cluster: Cluster, node: str, namespace: str, profile_pods:
     return sorted(
         f"{pod_namespace}/{name}"
         for pod_namespace, name in identities
-        if pod_namespace != namespace or name not in profile_pods
+        if reference_to(pod_namespace, name, namespace) not in profile_pods
     )
 
 

@@ -12,6 +12,7 @@ from holdfast.commands.profile_check.fault_plan.targets import Targets, alternat
 from holdfast.faults import means
 from holdfast.faults.drain import pods_to_evict, why_no_drain
 from holdfast.kube import ApiError, Json
+from holdfast.kube.references import resolve
 from holdfast.kube.workloads import is_finished
 from holdfast.observer.placement import CONTROL_PLANE
 from holdfast.scenario.injection import disturbances
@@ -74,7 +75,7 @@ class NodeTargets:
         checked_nodes, lines = nodes[: None if self._targets.full else _MAX_LOCATIONS], [neighbours.CORDON_WARNING]
         try:
             for node in checked_nodes:
-                profile_pods = [pod.name for pod in disturbances.system_pods_on(self._world, [node])]
+                profile_pods = [pod.name_from(namespace) for pod in disturbances.system_pods_on(self._world, [node])]
                 if primaries := neighbours.foreign_primaries(cluster, node, namespace, profile_pods):
                     lines.append(f"other teams' primaries on {node}: {self._targets.join_for_list(primaries)}")
         except ApiError:
@@ -127,7 +128,7 @@ class NodeTargets:
     def _describe_pods(self, scope: str, nodes: Sequence[str]) -> str:
         """List the affected pods on these nodes: first the profile's, then the others with their namespaces."""
         namespace = self._system.namespace
-        profile_pods = [pod.name for pod in disturbances.system_pods_on(self._world, nodes)]
+        profile_pods = [pod.name_from(namespace) for pod in disturbances.system_pods_on(self._world, nodes)]
         affected: list[Json] = []
         try:
             for node in nodes:
@@ -139,9 +140,9 @@ class NodeTargets:
         affected_profile_pods = (
             profile_pods
             if scope != _EVICTABLE_PODS
-            else [name for name in profile_pods if (namespace, name) in identities]
+            else [name for name in profile_pods if resolve(name, namespace) in identities]
         )
-        others = sorted("/".join(pod) for pod in identities - {(namespace, name) for name in profile_pods})
+        others = sorted("/".join(pod) for pod in identities - {resolve(name, namespace) for name in profile_pods})
         return self._targets.join_for_list([*affected_profile_pods, *others]) or "none"
 
     def _list_affected_pods(self, scope: str, node: str, profile_pods: Sequence[str]) -> list[Json]:
