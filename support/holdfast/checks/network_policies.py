@@ -282,9 +282,7 @@ def _required_destinations(system: Installation, workload: str, pods: Mapping[st
     """Return the addresses that a workload must be able to reach, including DNS."""
     needs = _allowed_targets(system, workload)
     served = next(name for name, entry in system.profile.entries.items() if entry.services)
-    any_service = next(
-        chain.from_iterable(entry.services for entry in system.profile.entries_in(system.namespace).values())
-    )
+    any_service = f"{next(iter(system.profile.entry(served).services))}.{system.profile.namespace_of(served)}"
     destinations = [Destination(DNS_SERVICE, ConnectionTarget(DNS_SERVICE, any_service, 53, "name"))]
     if KUBERNETES_API in needs:
         # Every cluster has this name, and any pod may read /version.

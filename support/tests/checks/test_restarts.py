@@ -124,7 +124,9 @@ def seen_at_noon(restarted: int, lasted: float, since: float, sidecar: str = "si
     cluster.put("pods", pod, "shop")
     cluster.put("statefulsets", {"metadata": {"name": "db"}, "spec": {"replicas": 1}}, "shop")
     entry = WorkloadSection.model_validate({"statefulset": "db"})
-    profile: Any = fake(cluster=fake(namespace="shop"), entries={"till": entry}, entry=lambda _: entry)
+    profile: Any = fake(
+        cluster=fake(namespace="shop"), entries={"till": entry}, entry=lambda _: entry, namespace_of=lambda _: "shop"
+    )
     return WorkloadReader(cluster.as_cluster(), profile).state("till").complaints()
 
 

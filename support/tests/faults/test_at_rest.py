@@ -47,7 +47,7 @@ class Store:
 
 
 def world_of(cluster: FakeCluster, *stores: Store) -> World:
-    profile = fake(cluster=fake(namespace="shop"), entries=PARTS, entry=PARTS.get)
+    profile = fake(cluster=fake(namespace="shop"), entries=PARTS, entry=PARTS.get, namespace_of=lambda _: "shop")
     parts = fake(
         pod_objects=lambda _: cluster.list("pods", "shop"), pods=WorkloadReader(cluster.as_cluster(), profile).pods
     )

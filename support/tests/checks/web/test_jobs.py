@@ -108,7 +108,7 @@ def world_of(monkeypatch):
             namespace="x",
             parts=fake(ready_pods=lambda _: [fake(name="old")], pod_objects=queue.pod_objects),
             cluster=fake(now=lambda: EPOCH + timedelta(seconds=queue.now)),
-            profile=fake(entry=lambda _: fake(container="")),
+            profile=fake(entry=lambda _: fake(container=""), namespace_of=lambda _: "shop"),
         )
         world = fake(things=Things(), installation=system, suite=fake(check_lease=lambda: None))
         customer = fake(

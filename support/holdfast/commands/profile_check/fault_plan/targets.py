@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
+from holdfast.kube.references import reference_to
 from holdfast.scenario.injection.hits import Hit, Whom
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import Pod
@@ -64,7 +65,8 @@ class Targets:
 
     def _workload_name(self, name: str) -> str:
         """Return the Kubernetes name of a profile entry's workload. Several names are joined with " + "."""
-        return " + ".join(self._system.profile.entry(name).names)
+        profile = self._system.profile
+        return reference_to(profile.namespace_of(name), " + ".join(profile.entry(name).names), self._system.namespace)
 
 
 def alternatives_suffix(names: str) -> str:
