@@ -177,7 +177,7 @@ def test_an_open_fault_of_another_run_is_a_cause_where_it_reaches_the_system() -
         ("draining", "node-drained", "node two with their-shop/till-0"),
     ]
     bodies = [Intent(run, run, kind, target, "", 60, []).body() for run, kind, target in faults]
-    system: Any = fake(run="ours", namespace="shop", cluster=fake(list=lambda *_, **__: bodies))
+    system: Any = fake(run="ours", profile=fake(namespaces=["shop"]), cluster=fake(list=lambda *_, **__: bodies))
     assert sorted(describe_faults_of_other_runs(system)) == [
         "run draining has changed node two with their-shop/till-0 on purpose; `holdfast halt` repairs it",
         "run killed has changed shop/till on purpose; `holdfast halt` repairs it",

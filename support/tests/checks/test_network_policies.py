@@ -197,8 +197,8 @@ def test_each_workloads_connections_follow_from_the_profile() -> None:
     closed = {destination.part for destination in network_policies._store_targets(system)}
     assert closed == {"database", network_policies.SUPERVISOR, "cache", "cache watcher"}
     assert {destination.endpoint.name for destination in network_policies._application_targets(system)} >= {
-        "django-service.shop:80",
-        "django-service.shop:8000",
+        "django-service.jewelry-shop:80",
+        "django-service.jewelry-shop:8000",
     }
 
 

@@ -112,7 +112,7 @@ def system_of(memory: Memory) -> Any:
         missing_secret_effects={},
         secret_lengths={},
         own=JewelryShopSettings(**PROFILE.own),
-        namespace="shop",
+        namespace=PROFILE.cluster.namespace,
         subject="",
         parts=WorkloadReader(cluster, PROFILE),
         configured=lambda _: "1.0.0",

@@ -71,7 +71,9 @@ def _suspected_workloads(world: World) -> Sequence[str]:
         return system.profile.site.workloads
     hit = set(released_workloads(world))
     if incident := world.find_incident(Incident):
-        hit.update(_workload_of_pod(system, pod.name) for pod in incident.affected_pods)
+        hit.update(
+            _workload_of_pod(system, pod.namespace or system.namespace, pod.name) for pod in incident.affected_pods
+        )
     return [name for name in sorted(hit) if any(name in site.workloads for site in system.profile.web.values())]
 
 

@@ -134,7 +134,7 @@ def require_free_space(store: Workload) -> None:
 
 def require_free_space_in_stores(site: Installation) -> None:
     """Raise Refusal if a store behind the website lacks space for test data. Ignore stores that cannot be queried."""
-    for name in site.profile.site.uses:
+    for name in site.profile.stores_used_by(site.profile.site):
         with contextlib.suppress(ApiError, ObserverError, RespError, Unknown):
             require_free_space(site.the(Workload, name))
 
@@ -148,6 +148,7 @@ def require_safe_fault(world: World, fault: Fault, hit: Sequence[Pod], consequen
     profile = world.suite.profile
     pods = [(pod.namespace or profile.cluster.namespace, pod.name) for pod in hit]
     if blast_radius.pods or blast_radius.nodes:
+        _reject_namesakes(blast_radius.pods, hit)
         pods = list(blast_radius.pods)
     hits_whole_nodes = getattr(fault, "everybody", False) or not blast_radius.pods
     nodes = blast_radius.nodes if hits_whole_nodes else ()
@@ -159,6 +160,17 @@ def require_safe_fault(world: World, fault: Fault, hit: Sequence[Pod], consequen
             )
     if fault.kind not in GENTLE:
         _protect_stores(world, fault, pods, nodes, consequence)
+
+
+def _reject_namesakes(targets: Sequence[tuple[str, str]], intended: Sequence[Pod]) -> None:
+    """Raise Refusal if a step has chosen a pod in one namespace, but its fault names that pod in another."""
+    for namespace, name in targets:
+        chosen_in = {pod.namespace for pod in intended if pod.name == name and pod.namespace}
+        if chosen_in and namespace not in chosen_in:
+            raise unsafe_target(
+                f"The step has chosen the pod {min(chosen_in)}/{name}, but its fault would hit {namespace}/{name}.",
+                "Build the fault with `pod.namespace`, not with the namespace of the installation.",
+            )
 
 
 def _names_in(namespace: str, pods: Iterable[tuple[str, str]]) -> set[str]:
