@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from holdfast.base.expect import expect
+from holdfast.checks.watch import change
 from holdfast.checks.workloads import hung_pod, replacement, rollout
 from holdfast.faults import means
 from holdfast.runner.grammar import then, when
@@ -33,7 +34,7 @@ def maintenance_tries(context: BehaveContext) -> None:
 @then("the deployment is complete within {limit:Duration}", formerly="the release is complete within {limit:Duration}")
 def release_is_complete(context: BehaveContext, limit: Duration) -> None:
     """Kubernetes reports in time that the rollout has replaced all pods."""
-    rollout.assert_rollout_complete(context.world, limit)
+    change.assert_deployment_complete(context.world, limit)
 
 
 @then(

@@ -51,6 +51,34 @@ def _test(options: argparse.Namespace) -> int:
     )
 
 
+def _watch(options: argparse.Namespace) -> int:
+    """Run `holdfast watch`. However that ends, its last line says what has become of the team's command."""
+    with gc_paused():
+        from holdfast.commands.watch.run import Watch, WatchRequest
+
+    os.environ.pop(_NOTIFY_VARIABLE, None)
+    options.environment.pop(_NOTIFY_VARIABLE, None)
+    limits = ("max_downtime", "max_failed", "max_latency", "settle_timeout")
+    request = WatchRequest(
+        arguments=options.arguments[1:],
+        command_name=options.command_name,
+        period=options.period or "",
+        limits={name: getattr(options, name) for name in limits if getattr(options, name)},
+        environment=options.environment,
+        notify=options.notify,
+        junit=options.junit,
+        render=not options.no_report,
+        dry_run=options.dry_run,
+        in_cluster=options.in_cluster,
+    )
+    watch = Watch(request)
+    try:
+        return _run_command(argparse.Namespace(run=lambda _: watch.run()))
+    finally:
+        if watch.record:
+            ProgressReporter().say(str(watch.record))
+
+
 def _report(_: argparse.Namespace) -> int:
     """Run `holdfast report`, which rebuilds the last run's report."""
     from holdfast.commands.test import run
@@ -190,6 +218,59 @@ def _webhook_url(text: str) -> str:
     return text
 
 
+def _watch_value(validator: str, text: str) -> str:
+    """Validate a flag of `holdfast watch` with the named function of `profiles/watch.py`."""
+    from holdfast.profiles import watch  # slow to import
+
+    try:
+        return str(getattr(watch, validator)(text))
+    except ValueError as error:
+        raise argparse.ArgumentTypeError(str(error)) from None
+
+
+def _add_watch_options(watch: argparse.ArgumentParser) -> None:
+    duration = partial(_watch_value, "validate_positive_duration")
+    watch.usage = "%(prog)s [options] (-- COMMAND ... | --command NAME | --for DURATION)"
+    watch.epilog = (
+        "The limits override the profile's `watch`. Without a limit on downtime or failures, no request may fail, and "
+        "none may stall for over 2s. No confirmed write may ever be lost."
+    )
+    watch.add_argument("arguments", nargs=argparse.REMAINDER, metavar="COMMAND", help="runs once, without a shell")
+    watch.add_argument(
+        "--command", dest="command_name", default="", metavar="NAME", help="run one of the profile's `commands`"
+    )
+    watch.add_argument(
+        "--for", dest="period", type=duration, metavar="DURATION", help="run nothing, and watch this long, such as 20m"
+    )
+    watch.add_argument(
+        "--max-downtime",
+        type=partial(_watch_value, "validate_duration"),
+        metavar="DURATION",
+        help="the longest outage, such as 0s or 30s",
+    )
+    watch.add_argument(
+        "--max-failed",
+        type=partial(_watch_value, "validate_failure_limit"),
+        metavar="N",
+        help="how many requests may fail, such as 0 or 0.5%%",
+    )
+    watch.add_argument("--max-latency", type=duration, metavar="DURATION", help="the 95th percentile, such as 500ms")
+    watch.add_argument(
+        "--settle-timeout", type=duration, metavar="DURATION", help="how long to wait for rollouts (default: 10m)"
+    )
+    watch.add_argument("--dry-run", action="store_true", help="only show what would be measured; run nothing")
+    watch.add_argument("--junit", action="store_true", help="also write the results as JUnit XML")
+    watch.add_argument("--no-report", action="store_true", help="do not build the HTML report")
+    watch.add_argument("--in-cluster", action="store_true", help=argparse.SUPPRESS)
+    watch.add_argument(
+        "--notify",
+        type=_webhook_url,
+        default=os.environ.get(_NOTIFY_VARIABLE, ""),
+        metavar="URL",
+        help=f"post the result to this Slack-compatible webhook ({_NOTIFY_VARIABLE})",
+    )
+
+
 class _PrintVersion(argparse.Action):
     def __call__(self, parser: argparse.ArgumentParser, *_: object, **__: object) -> None:
         from importlib.metadata import version  # slow to import
@@ -288,6 +369,9 @@ def _parser() -> argparse.ArgumentParser:
         metavar="URL",
         help=f"post to this Slack-compatible webhook when faults begin and when the run ends ({_NOTIFY_VARIABLE})",
     )
+    _add_watch_options(
+        command("watch", "measure downtime, failed requests, latency and lost writes during your own change", _watch)
+    )
     command("report", "build the report of the last run", _report)
     command("catalogue", "list every promise with its latest result, and write catalogue.html", _catalogue)
     command("halt", "stop all disruptive runs in the cluster, including other teams', and revert their faults", _halt)
@@ -346,6 +430,8 @@ def _parse(arguments: Sequence[str]) -> argparse.Namespace:
         options.file = rest.pop()  # after an option, argparse takes no optional positional any more
     if rest and "behave" not in options:
         parser.error(f"unrecognized arguments: {' '.join(rest)}")
+    if options.command == "watch" and options.arguments and options.arguments[0] != "--":
+        parser.error("put -- between the options of `holdfast watch` and your command. The command was NOT run.")
     options.behave = rest
     return options
 
@@ -354,6 +440,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
     """Run the `holdfast` program and return its exit code."""
     escape_unencodable_output()
     options = _parse(sys.argv[1:] if arguments is None else arguments)
+    options.environment = dict(os.environ)  # the caller's, before holdfast adds to it
     chosen = {name: getattr(options, name, None) for name in ("kubeconfig", "context", "profile")}
     os.environ.update({f"HOLDFAST_{name.upper()}": value for name, value in chosen.items() if value is not None})
     try:

@@ -36,6 +36,8 @@ class ExitCode(IntEnum):
     BUILD_FAILED = 20  # a registry is unavailable or a build step failed
     PLATFORM_FAILED = 21  # the platform did not become ready
     STOPPED = 22  # a stop condition of the profile has tripped, or could not be read
+    COMMAND_FAILED = 23  # the team's own command, whatever the verdict
+    COMMAND_NOT_RUN = 24  # the team's own command, because measuring could not start
     INTERRUPTED = 130  # 128 + SIGINT, as shells report it
     UNREAD = 141  # 128 + SIGPIPE
 

@@ -11,6 +11,7 @@ import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from math import inf
+from pathlib import Path
 from types import FrameType
 from typing import Protocol
 
@@ -20,6 +21,7 @@ CALLER_VARIABLE = "HOLDFAST_CALLER"  # PID of the parent process with which a ru
 _PR_SET_PDEATHSIG = 1  # of prctl(2)
 _DEBOUNCE_S = 1.0  # signals this close together count as one: `timeout` signals a process and then its group
 _STOPPING = threading.Event()
+_callers: dict[int, int] = {}  # a run's process -> the parent with which it must end; workers inherit this
 Handler = Callable[[int, FrameType | None], None]
 
 
@@ -95,9 +97,21 @@ def terminate_with_parent() -> None:
     """
     caller = os.environ.pop(CALLER_VARIABLE, "")
     if caller and sys.platform == "linux":
+        _callers[os.getpid()] = int(caller)
         ctypes.CDLL(None).prctl(_PR_SET_PDEATHSIG, signal.SIGTERM.value)
         if os.getppid() != int(caller):  # the parent died while this process was starting
             signal.raise_signal(signal.SIGTERM)
+
+
+def has_caller_died() -> bool:
+    """Return whether a SIGTERM may be the kernel's notice that the run's parent has died, and not a user's wish."""
+    for process, caller in _callers.items():
+        try:
+            if f"\nPPid:\t{caller}\n" not in Path(f"/proc/{process}/status").read_text(encoding="utf-8"):
+                return True
+        except OSError:
+            return True
+    return False
 
 
 class Child(Protocol):

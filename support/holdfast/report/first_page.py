@@ -41,6 +41,7 @@ from holdfast.report.page.matrix import render_matrices
 from holdfast.report.page.scenarios import render_other_passes, render_survived_faults
 from holdfast.report.page.scripts import render_scripts
 from holdfast.report.page.style import STYLE
+from holdfast.report.watch_figures import FIGURE_NAMES, watch_rows
 
 # Allure changes the URL without a `hashchange` event, so only this page's links and going back show or hide the page.
 _SCRIPT = """
@@ -78,6 +79,7 @@ def render(
     issues = shown_issues(run.verdict)
     parts = [
         _render_header(run),
+        section("During the change", [_render_watch(run)]),
         render_overview(run, issues),
         *render_cards(run, issues, "failed"),
         *render_cards(run, issues, "broken"),
@@ -122,6 +124,8 @@ def _render_header(run: RunReport) -> str:
     if run.started and run.ended:
         byline += [format_utc_date(run.started), format_elapsed((run.ended - run.started).total_seconds())]
     notices = "".join(f"<p>{render_message(stop)}.</p>" for stop in run.verdict.stop_messages)
+    for command in run.team_commands:
+        notices += f"<p><b>{escape_text(str(command))}</b>{small(escape_text(command.command_line))}</p>"
     if run.rerun_notice:
         notices += f"<p><b>{run.rerun_notice}</b></p>"
     return (
@@ -129,6 +133,11 @@ def _render_header(run: RunReport) -> str:
         f'<div class="verdict"><h1 class="{css_class_of(verdict)}"><i aria-hidden="true">{VERDICT_SYMBOLS[verdict]}</i>'
         f"{run.verdict.headline}</h1>{small(run.verdict.coverage)}</div>{notices}"
     )
+
+
+def _render_watch(run: RunReport) -> str:
+    """Render the figures of a watch, or nothing for another run."""
+    return table("watch", ("Traffic", *FIGURE_NAMES), [list(map(escape_text, row)) for row in watch_rows(run)])
 
 
 def _render_coverage(run: RunReport, subject: str) -> str:

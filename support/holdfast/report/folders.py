@@ -61,6 +61,11 @@ def unfinished_marker_file(run_dir: Path) -> Path:
     return run_dir / ".unfinished"
 
 
+def watch_marker_file(run_dir: Path) -> Path:
+    """Return the path of the file that exists if the run was one of `holdfast watch`."""
+    return run_dir / ".watch"
+
+
 def format_run_date(name: str) -> str:
     """Return the start time in a run folder's name as a readable date, or the name itself if it has none."""
     try:

@@ -11,9 +11,11 @@ from typing import Literal, get_args
 
 from holdfast.base.catalogue import Promise, promises
 from holdfast.report.caveats import read_caveats
+from holdfast.report.commands import CommandRecord, read_commands
 from holdfast.report.environment import FULL_RUN_COMMAND_PROPERTY, IMAGES_PROPERTY_PREFIX, read_environment
 from holdfast.report.inferences import Inference, read_inferences
 from holdfast.report.outages import FaultOutage, describe_faults, fault_outages_of, format_utc_date
+from holdfast.report.requests import RequestFigures, requests_of
 from holdfast.report.restores import RestoreMeasurement, restores_of
 from holdfast.report.subjects import ReportTarget
 from holdfast.report.timeline.model import FaultTimeline
@@ -60,6 +62,7 @@ class ScenarioReport:
     inferences: Sequence[Inference] = ()
     timeline: FaultTimeline | None = None
     legacy_charts: Sequence[Path] = ()  # what earlier releases have drawn in place of a timeline
+    requests: RequestFigures | None = None  # only a watch records them
 
     @property
     def has_timeline(self) -> bool:
@@ -111,6 +114,7 @@ class RunReport:
     id: str = ""
     context: str = ""  # of the kubeconfig
     command: str = ""  # runs all scenarios against this platform; empty if it was not recorded
+    team_commands: Sequence[CommandRecord] = ()
 
     @property
     def started(self) -> datetime | None:
@@ -270,11 +274,12 @@ def read_run(results: Path, verdict: RunVerdict) -> RunReport:
             restores=restores_of(raw_result, results),
             inferences=read_inferences(raw_result, results),
             timeline=timeline_of(raw_result, results),
+            requests=requests_of(raw_result, results),
             legacy_charts=legacy_charts_of(raw_result, results),
         )
         checks.append(check)
     run = build_run_report(verdict, checks, read_environment(results), promises_in(results))
-    return replace(run, caveats=read_caveats(results))
+    return replace(run, caveats=read_caveats(results), team_commands=read_commands(results))
 
 
 def promises_in(results: Path) -> dict[str, Promise]:

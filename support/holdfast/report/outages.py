@@ -119,7 +119,7 @@ def fault_outages_of(raw_result: Mapping[str, Any], results: Path) -> list[Fault
     for step, latest_fault in _steps_with_faults(raw_result):
         fault = latest_fault or fault
         outages = [PublishedOutage(**fields) for fields in read_attached(step, results, _JUDGED_ATTACHMENT)]
-        if step.get("status") == "broken" and not any(map(_is_limit_within_bounds, outages)):
+        if step.get("status") == "broken" and "not known" not in map(verdict_of_bounds, outages):
             continue  # the step is inconclusive because the measurement itself is in doubt
         for outage in outages:
             judged.append((fault, outage))
@@ -179,6 +179,8 @@ def verdict_of_bounds(outage: PublishedOutage) -> Literal["kept", "broken", "not
     """Compare an outage's bounds with its limit. Return None if it has no limit."""
     if outage.promised is None:
         return None
+    if outage.promised == 0 and outage.failed is not None:  # no upper bound is ever zero
+        return "kept" if outage.is_pause else "broken"
     if outage.least > outage.promised:
         return "broken"
     return "not known" if _is_limit_within_bounds(outage) else "kept"

@@ -12,7 +12,15 @@ from holdfast.report import allure_view
 from holdfast.report.environment import read_environment, write_environment
 
 _ALLURE_FILES = ("*-attachment*", "*-container.json", "*-globals.json", "*-result.json")
-_RUN_NOTES = ("environment.properties", ".in-history", "run.stopped", "run.overloaded-*", "*.faults", "*.red")
+_RUN_NOTES = (
+    "environment.properties",
+    ".in-history",
+    "run.stopped",
+    "run.command-*",
+    "run.overloaded-*",
+    "*.faults",
+    "*.red",
+)
 
 
 def clear(results: Path) -> None:

@@ -23,6 +23,7 @@ from holdfast.report.outages import describe_outage
 from holdfast.report.redaction import redact, replace_control_characters
 from holdfast.report.scripts import scripts_of_run
 from holdfast.report.verdict import STATUS_LABELS, ScenarioResult
+from holdfast.report.watch_figures import FIGURE_NAMES, watch_rows
 
 _WEBHOOK_TIMEOUT_S = 10.0  # a slow chat service must not hold up the run
 _MAX_ISSUES = 20  # GitHub rejects a comment of more than 65,536 characters
@@ -47,6 +48,8 @@ def summary(run: RunReport, changes: Sequence[ResultChange] = ()) -> str:
     """Return a run's summary in Markdown: the verdict, issues and fixes, measurements, skips and changes."""
     headline, *details = run.verdict.lines()
     blocks = [[f"**{headline}**"], [f"- {escape_markdown(line)}." for line in details]]
+    blocks += [[f"**{escape_markdown(str(command))}**"] for command in run.team_commands]
+    blocks.append(_table_lines(("Traffic", *FIGURE_NAMES), watch_rows(run)))
     if run.rerun_notice:
         blocks.append([run.rerun_notice])
     blocks.append([f"- Note: {escape_markdown(caveat)}" for caveat in run.caveats])

@@ -102,7 +102,9 @@ def _findings_for(scenario: Any, step: Any, assessment: Assessment) -> list[Find
 
 
 def _rerun_command(scenario: Any, failed_steps: list[Any]) -> str:
-    """Return the command that reruns only this scenario."""
+    """Return the command that reruns only this scenario, or an empty string for one of a watch."""
+    if not getattr(scenario.feature, "is_repeatable", True):
+        return ""
     tags = {str(tag) for tag in scenario.effective_tags}
     failed_promises = dict.fromkeys(filter(None, map(promise_of, failed_steps)))
     expression = " or ".join(f"@{promise}" for promise in failed_promises or promise_ids(tags))

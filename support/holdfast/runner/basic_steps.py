@@ -1,4 +1,4 @@
-"""Finds mistakes in the steps about pages, health and ready pods, before the run."""
+"""Finds mistakes in the steps about pages, health, ready pods and commands, before the run."""
 
 from __future__ import annotations
 
@@ -8,6 +8,7 @@ from pathlib import Path
 from typing import Any
 
 from holdfast.checks.full_recovery import WEBSITE, WHOLE_SYSTEM
+from holdfast.checks.watch.command_step import why_undefined
 from holdfast.checks.web.opened_page import NEEDS_A_PAGE, why_cannot_open
 from holdfast.profiles import Profile
 from holdfast.runner import vocabulary
@@ -21,6 +22,8 @@ _SEVERAL_TEXTS = re.compile(r'",? (?:and|or|nor|but) [^"]*"')  # behave reads "a
 
 def why_cannot_run(reading: Reading, profile: Profile) -> str:
     """Return why one of these steps cannot run for a profile, worded to follow its text, or an empty string."""
+    if _is_defined_in(reading, "command_steps.py"):
+        return why_undefined(profile, reading.values["command"])
     if _is_defined_in(reading, _READINESS_STEPS):
         return _why_part_is_unfit(reading.values, profile)
     if not _is_defined_in(reading, _PAGE_STEPS):

@@ -18,6 +18,7 @@ from holdfast.report import first_page, folders, report
 from holdfast.report.catalogue_page import CatalogueRow, SabotageSummary, own_tests_status, render
 from holdfast.report.changes import compare_and_store
 from holdfast.report.chat import messages
+from holdfast.report.commands import read_commands
 from holdfast.report.exports.document import document_of, document_without_results
 from holdfast.report.exports.files import write_exports
 from holdfast.report.feature_text import protect_stored_names
@@ -121,7 +122,8 @@ def chat_message_for_run(run_dir: Path) -> str:
     results = run_dir / "results"
     if not any(results.glob("*-result.json")):
         return ""
-    return messages.run_result_message(read_run_verdict(results), read_fault_outages(results))
+    commands = [messages.escape_slack(str(command)) for command in read_commands(results)]
+    return "\n".join([*commands, messages.run_result_message(read_run_verdict(results), read_fault_outages(results))])
 
 
 def write_placeholder_report(message: str) -> None:

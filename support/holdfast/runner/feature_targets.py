@@ -115,7 +115,7 @@ def targets_of_file(file: str, profiles: Mapping[str, Profile], tags: Collection
         targets = []
         for name, profile in applicable.items():
             for entry in profile.section(folder):
-                targets.append(FeatureTarget(name, entry, f"{entry} of {titles[name]}", shown_in_name=True))
+                targets.append(target_of_entry(profiles, name, entry))
     if _PER_STORE_TAG in tags:
         targets = list(chain.from_iterable(_with_each_store(target, profiles) for target in targets))
     if _PER_DEPENDENCY_TAG in tags:
@@ -128,6 +128,11 @@ def targets_of_file(file: str, profiles: Mapping[str, Profile], tags: Collection
             skip_reason=f"{folder} is not tested: no profile of this run {requirement}", unpromised_folder=folder
         )
     ]
+
+
+def target_of_entry(profiles: Mapping[str, Profile], profile: str, entry: str) -> FeatureTarget:
+    """Return the target that is one store or website of the named profile."""
+    return FeatureTarget(profile, entry, f"{entry} of {_profile_titles(profiles)[profile]}", shown_in_name=True)
 
 
 def _runs_per_store(profiles: Iterable[Profile], folder: str) -> bool:

@@ -248,8 +248,8 @@ class _StepChecker:
             return f"cannot be done: {reason}."
         if target.profile and (reason := why_cannot_run(reading, target.profile)):
             return reason
-        quotes_a_page = "path" in values or "text" in values  # a "cache" in there is no part of the platform
-        if is_general and not quotes_a_page and (noun := target.find_missing_part(reading.text)):
+        has_quotation = values.keys() & {"path", "text", "command"}  # a "cache" in there is no part of the platform
+        if is_general and not has_quotation and (noun := target.find_missing_part(reading.text)):
             return f"refers to the {noun}, which {target.title} does not have. {_missing_part_hint(target)}"
         return ""
 

@@ -11,7 +11,7 @@ from holdfast.base.errors import ExitCode, Refusal
 from holdfast.report import report
 from holdfast.report.attempts import read_failed_results
 from holdfast.report.dead_workers import report_lost_scenario
-from holdfast.report.folders import results_dir
+from holdfast.report.folders import results_dir, watch_marker_file
 from holdfast.report.labels import history_id_of
 from holdfast.report.redaction import redact
 from holdfast.report.verdict import parse_result
@@ -27,6 +27,9 @@ FAILED_STEP_SUFFIX = ".red"  # the suffix of the file that records a failed step
 def last_run() -> tuple[Path, set[str]]:
     """Return the last run's folder, and the feature folders that had failures. Raise Refusal if nothing failed."""
     results = report.newest_results()
+    if watch_marker_file(results.parent).exists():
+        problem = "The last run was a watch, and --failed does not repeat your change."
+        raise Refusal(problem, "To make it again, run `holdfast watch`.", ExitCode.NOTHING_RUN)
     failed = [parse_result(document) for document in read_failed_results(results).values()]
     if not failed:
         problem = f"Nothing failed in the last run ({results.parent.name}), so there is nothing to rerun."

@@ -30,6 +30,7 @@ from holdfast.failover.external import opt_in
 from holdfast.profiles import GENERAL_FOLDERS, load_profile, profile_names
 from holdfast.profiles.systems import SYSTEMS
 from holdfast.report import junit, result_files
+from holdfast.report.commands import has_failed_command
 from holdfast.report.console import RunnerNameFilter, escape_unencodable_output
 from holdfast.report.feature_text import protect_features
 from holdfast.report.folders import require_writable_results_dir, results_dir
@@ -93,6 +94,7 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
             with self._loading:
                 self._loading.enter_context(gc_paused())
                 failed = self._run_on_console() if self.has_console else bool(super().run())
+            results = results_dir()
         except Refusal as refusal:
             self._write_placeholder_junit(f"The tests could not begin: {refusal}")
             sys.stdout.flush()
@@ -104,6 +106,8 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
         if self.pipe_closed:
             raise SystemExit(int(ExitCode.UNREAD))
         code = ExitCode.PROMISE_BROKEN if self.aborted else exit_code(self.features)
+        if self.uses_holdfast and not self.config.dry_run and code != ExitCode.STOPPED and has_failed_command(results):
+            raise SystemExit(int(ExitCode.COMMAND_FAILED))
         if self.undefined_steps and self.uses_holdfast and code != ExitCode.STOPPED:
             statuses = {scenario.status.name for scenario in self._selected_scenarios()}
             raise SystemExit(int(ExitCode.PROMISE_BROKEN if "failed" in statuses else ExitCode.USAGE))

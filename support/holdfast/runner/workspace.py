@@ -18,6 +18,7 @@ from behave.runner_util import FeatureListParser
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.paths import feature_dirs, is_user_feature, shipped_dir, shipped_features, workspace_dir
 from holdfast.profiles import load_profile, profile_names
+from holdfast.report.folders import reports_dir
 
 RUNNER_CLASS = "holdfast.runner.runner:HoldfastRunner"
 RUNNER = f"--runner={RUNNER_CLASS}"
@@ -153,7 +154,7 @@ def _strip_line_number(path: str) -> str:
 
 def require_holdfast_runner(runner: object, home: Path) -> None:
     """Raise Refusal if the project in the folder `home` would run without holdfast's checks, or in no workspace."""
-    if not home.resolve().is_relative_to(workspace_dir()):
+    if not any(home.resolve().is_relative_to(folder) for folder in (workspace_dir(), reports_dir().resolve())):
         if (home / "support/holdfast").is_dir():
             problem = f"This behave belongs to another checkout, {workspace_dir()}."
             remedy = f"Remove {home / '.venv'} if it is a copy, and run `.ci/uv sync` there."

@@ -140,6 +140,7 @@ def test_the_project_is_clean() -> None:
 
 # Steps for a team's own features, which no shipped feature needs.
 ONLY_FOR_TEAMS = {
+    'the command "{command}" is run',
     "{subject:Subject} is looked up",
     "{subject:Subjects} are looked up",
     "they are exactly as agreed",

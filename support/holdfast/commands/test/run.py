@@ -24,6 +24,7 @@ from holdfast.report import folders, junit, report, result_files
 from holdfast.report.attempts import read_failed_results
 from holdfast.report.caveats import read_caveats
 from holdfast.report.chat import announcements, messages
+from holdfast.report.commands import read_commands
 from holdfast.report.dead_workers import report_run_failure
 from holdfast.report.environment import LEFTOVER_DATA_PROPERTY, read_environment
 from holdfast.report.summary import post_to_webhook
@@ -36,6 +37,8 @@ from holdfast.runner.run_hooks import RunRequest, hooks_for
 _PARALLEL = "holdfast.runner.parallel:ParallelRunner"
 _KILLED = "The run was killed before its end.\n--failed reruns only the failures up to then. Run again without it."
 
+RunBehave = Callable[[Sequence[str], dict[str, str]], int]  # takes arguments and variables, and returns the exit code
+
 
 def test(
     arguments: Sequence[str],
@@ -47,11 +50,13 @@ def test(
     failed: bool,
     in_cluster: bool,
     render: bool = True,  # noqa: PT028 (this is not a pytest test)
+    run_behave: RunBehave | None = None,  # noqa: PT028
 ) -> int:
     """Prepare the cluster, run behave with `arguments` in `jobs` processes, build the report, and return the exit code.
 
     `failed` reruns only the last run's failures, and continues its report. `notify` is a webhook URL that receives the
     outcome, even if the run cannot start. `in_cluster` runs behave as a Job. Without `render`, no HTML is built.
+    `run_behave` takes the place of the function `behave`.
     """
     progress = ProgressReporter()
 
@@ -63,7 +68,7 @@ def test(
         _notify(notify, messages.escape_slack(message), progress)
 
     config = None
-    _record_no_results(conclusion.UNFINISHED, config, render=render)  # what stays if it is killed
+    record_no_results(conclusion.UNFINISHED, config, render=render)  # what stays if it is killed
     try:
         with gc_paused():
             behave_arguments = selection.prepare_behave_arguments(arguments)
@@ -74,15 +79,24 @@ def test(
         if runner != "default" and not runner.startswith(("holdfast.", "behave.", "support.running.")):
             progress.say(f"`holdfast test` has its own runner. To use yours, {runner}, run plain `behave`.")
         code, run_dir = _prepare_and_run(
-            behave_arguments, nodes, jobs, seed, progress, announce, failed=failed, in_cluster=in_cluster, render=render
+            behave_arguments,
+            nodes,
+            jobs,
+            seed,
+            progress,
+            announce,
+            failed=failed,
+            in_cluster=in_cluster,
+            render=render,
+            run_behave=run_behave,
         )
     except Refusal as refusal:
-        announce(_record_no_results(f"The tests could not begin: {refusal}", config, render=render))
+        announce(record_no_results(f"The tests could not begin: {refusal}", config, render=render))
         raise
     if not any((run_dir / "results").glob("*-result.json")):  # a refused run has none
         folders.unfinished_marker_file(run_dir).unlink(missing_ok=True)
         announce(
-            _record_no_results(f"Nothing was checked: the tests ended with exit code {code}.", config, render=render)
+            record_no_results(f"Nothing was checked: the tests ended with exit code {code}.", config, render=render)
         )
         return code
     report_error = ""
@@ -111,6 +125,7 @@ def _prepare_and_run(
     failed: bool,
     in_cluster: bool,
     render: bool,
+    run_behave: RunBehave | None = None,
 ) -> tuple[int, Path]:
     """Prepare the cluster and run behave. Return its exit code and the run's folder."""
     from holdfast.checks.quota.during_run import record_resource_usage  # a refused selection must not wait for these
@@ -162,12 +177,12 @@ def _prepare_and_run(
             code = (
                 _behave_in_cluster(behave_arguments, environment, target, progress)
                 if in_cluster
-                else behave(behave_arguments, environment)
+                else (run_behave or behave)(behave_arguments, environment)
             )
     return code, run_dir
 
 
-def _record_no_results(message: str, config: Any, *, render: bool) -> str:
+def record_no_results(message: str, config: Any, *, render: bool) -> str:
     """Replace the previous run's outcome files with `message`, so that CI reads no stale results. Return `message`."""
     conclusion.write_placeholder_report(message)
     if not render:
@@ -205,13 +220,18 @@ def behave(arguments: Sequence[str], environment: dict[str, str]) -> int:
 
     If a signal stops the run, wait for behave to clean up, and return INTERRUPTED.
     """
-    variables = {**os.environ, **environment, interrupts.CALLER_VARIABLE: str(os.getpid())}
-    if plan := allure_plan.plan_file():  # behave runs in the workspace, which may not be the current folder
-        variables[allure_plan.VARIABLE] = str(plan)
-    process = behave_process.start(selection.prepare_behave_arguments(arguments), variables)
+    process = start_behave(arguments, environment)
     with HEARTBEAT.muted():
         code, interrupted = interrupts.wait_forwarding_signals(process)
     return ExitCode.INTERRUPTED if interrupted else code
+
+
+def start_behave(arguments: Sequence[str], environment: dict[str, str]) -> interrupts.Child:
+    """Start behave in a child process that ends with this one. `environment` has additional variables."""
+    variables = {**os.environ, **environment, interrupts.CALLER_VARIABLE: str(os.getpid())}
+    if plan := allure_plan.plan_file():  # behave runs in the workspace, which may not be the current folder
+        variables[allure_plan.VARIABLE] = str(plan)
+    return behave_process.start(selection.prepare_behave_arguments(arguments), variables)
 
 
 def _behave_in_cluster(
@@ -256,7 +276,7 @@ def _conclude(run_dir: Path, code: int, config: Any, progress: ProgressReporter,
     if code == ExitCode.OK and not verdict.green:
         progress.say(f"behave exited with code 0, but the results show a problem: {verdict.failure_reasons}")
         code = ExitCode.PROMISE_BROKEN
-    if code not in (ExitCode.OK, ExitCode.NOTHING_RUN) and not read_failed_results(results):
+    if code not in (ExitCode.OK, ExitCode.NOTHING_RUN, ExitCode.COMMAND_FAILED) and not read_failed_results(results):
         reason = "See the console output." if verdict.checked else "No scenario with the id of a promise was run."
         report_run_failure(config, results, f"The run failed with exit code {code}.\n{reason}")
     if config.junit:
@@ -294,6 +314,9 @@ def _print_verdict(
     for line in (*verdict.lines(), *(f"Note: {caveat}" for caveat in read_caveats(run_dir / "results"))):
         if line not in already_printed:
             progress.say(line)
+    if not folders.watch_marker_file(run_dir).exists():  # a watch says it in its last line
+        for command in read_commands(run_dir / "results"):
+            progress.say(str(command))
 
 
 def _print_report_paths(report_file: Path, progress: ProgressReporter) -> None:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import asdict
 from datetime import UTC, datetime
 from typing import Any
 
@@ -44,6 +45,7 @@ def document_of(run: RunReport, changes: RunComparison, *, finished: bool) -> Js
         ],
         "promises": [_promise_to_json(promise_report) for promise_report in run.promises],
         "checks": [_check_to_json(check, changes) for check in run.checks],
+        "commands": [asdict(command) for command in run.team_commands],
         "issues": [_issue_to_json(issue) for issue in all_issues],
         "changes": [
             {"subject": change.result.subject, "text": change.message, "worse": change.worse}
@@ -86,6 +88,7 @@ def _check_to_json(check: ScenarioReport, changes: RunComparison) -> Json:
         "fault": check.fault or None,
         "writes_confirmed": check.writes.confirmed if check.writes else None,
         "writes_lost": check.writes.lost if check.writes else None,
+        "requests": asdict(check.requests) if check.requests else None,
         "outages": [_outage_to_json(*pair) for pair in zip(check.outages, changes.trends(check.outages), strict=True)],
         "restore": {restore.what: _restore_to_json(restore) for restore in check.restores} or None,
         "inferred": [str(inference) for inference in check.inferences],

@@ -71,6 +71,8 @@ class ProgressBoard:
         if event.kind == "activity":
             self._activities[worker] = event.text
             return []
+        if event.kind == "output":
+            return [ConsoleLine(f"{_INDENT}| {line}") for line in event.text.splitlines()]
         if event.kind == "retry":
             if self.total:
                 self.total += 1  # each attempt gets its own number

@@ -12,7 +12,7 @@ from typing import Literal
 from holdfast.base.explanation import Explanation
 from holdfast.report.stored_explanation import from_json, to_json
 
-EventKind = Literal["retry", "begin", "step", "step_end", "end", "activity", "served", "stop"]
+EventKind = Literal["retry", "begin", "step", "step_end", "end", "activity", "served", "stop", "output"]
 
 
 @dataclass(frozen=True)

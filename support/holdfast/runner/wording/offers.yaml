@@ -27,6 +27,7 @@ needs:
     - the refused pod
     - the pod gets
     - a wrong database address
+  commands: [the command]
   traces: [the trace]
   quota: [resource quota, storage limits]
   configuration: [required setting, current passwords, current settings, no password]

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from functools import cached_property
 from typing import ClassVar, Protocol, cast
 
 from holdfast.base.english import the
@@ -20,6 +21,12 @@ class StoreWorkload(Workload):
     entry: StoreSection
     # Pod finalizers that are never removed once the quorum is lost, so that no opt-in allows such a deletion.
     deadlocking_finalizers: ClassVar[Sequence[str]] = ()
+
+    def forget_credentials(self) -> None:
+        """Drop the cached properties that hold credentials, so that the next login reads the Secrets again."""
+        for name in ("password", "login", "connection_settings", "sql", "writer_sql", "_tls"):
+            if isinstance(getattr(type(self), name, None), cached_property):
+                vars(self).pop(name, None)
 
     def leading_pod(self) -> Pod:
         """Return the primary. Raise Unknown if there is none."""

@@ -1,0 +1,1 @@
+"""Measures a change that the team makes itself."""

@@ -1,0 +1,185 @@
+"""Measures a team's change under the scenario's traffic, from its start until the cluster has settled.
+
+`holdfast watch` and the step that runs a command both call `measure_change`. A change is no fault: holdfast records no
+intent for it, reverts nothing, and does not expect the platform to be as before.
+"""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Sequence
+from dataclasses import dataclass, field
+from typing import Protocol, cast
+
+from holdfast.base.errors import Broken, Unknown
+from holdfast.base.explanation import Explanation
+from holdfast.base.terminal import activity, format_elapsed
+from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
+from holdfast.checks.watch.baseline import Baseline
+from holdfast.checks.watch.changes.recorder import QUIET_S, ChangeRecorder, record_changes
+from holdfast.checks.workloads import rollout
+from holdfast.faults.base import Fault, Injection, Marker, NothingToRevert
+from holdfast.report.attach import attach_text
+from holdfast.report.caveats import attach_caveat
+from holdfast.scenario.incident import WorkloadIncident
+from holdfast.scenario.traffic import streams
+from holdfast.scenario.traffic.traffic_guard import guard_of
+from holdfast.scenario.world import World
+from holdfast.verdicts.downtime import Moment
+from holdfast.verdicts.recovery_budget import NOT_DERIVED
+
+POLL_INTERVAL_S = 0.25
+
+
+class Change(Protocol):
+    """A command, or a period in which something else changes the platform."""
+
+    @property
+    def title(self) -> str:
+        """Its name in the timeline, such as 'the command "deploy"'."""
+
+    def begin(self) -> None:
+        """Start it, or raise Refusal."""
+
+    def await_end(self) -> None:
+        """Wait until it has ended."""
+
+    def is_interrupted(self) -> bool:
+        """Return whether to stop waiting for the cluster to settle."""
+
+    def transcript(self) -> str:
+        """Return the command and its output without secrets, or an empty string if there is no command."""
+
+
+@dataclass(frozen=True, slots=True)
+class ChangeResult:
+    """How a change has left the cluster."""
+
+    number: int  # within its scenario
+    seconds: float  # from its start until nothing was pending any more, or until holdfast stopped waiting
+    unsettled: Explanation | None = None
+    rotated_credentials: Sequence[str] = ()  # each `<secret>/<key>` of holdfast's own that has a new value
+    was_seen: bool = True  # whether anything changed in the cluster
+
+
+@dataclass(frozen=True, slots=True)
+class TeamChange(NothingToRevert):
+    """Stands in for the fault of an incident. It is never injected."""
+
+    target: str
+    kind: str = field(default="team-change", init=False)
+
+
+@dataclass(slots=True)
+class ChangeIncident(WorkloadIncident):
+    """A team's change under traffic. It is over before any Then step runs."""
+
+    def await_end(self) -> None:
+        """Wait until enough requests have succeeded after the change."""
+        self.settle()
+
+    def end(self) -> Moment:
+        """Return when the change had settled."""
+        return Moment(self.injected_at, self.injected_at)
+
+    def is_impact_over(self) -> bool:
+        """Return True, because the When step has waited for that."""
+        return True
+
+
+def measure_change(world: World, change: Change, settle_timeout_s: float) -> ChangeResult:
+    """Begin the change under the traffic, which has warmed up, and make it the scenario's incident.
+
+    Raise Refusal or Unknown, without beginning it, if requests already fail.
+    """
+    earlier = world.things.find(ChangeResult)
+    number = earlier.number + 1 if earlier else 1
+    before, after = f"before command {number}", f"after command {number}"
+    system = world.installation
+    ready_pods = {name: system.parts.ready_pods(name) for name in system.profile.workloads}
+    baseline = Baseline(world)
+    recorder = record_changes(world)
+    markers = _admit_in_every_stream(world)
+
+    with contextlib.nullcontext():
+        for marker in markers:
+            marker.mark(before)
+        started_at = SYSTEM_CLOCK.now()
+        change.begin()
+        try:
+            recorder.mark("start", f"{change.title} started", kind="fault")
+            change.await_end()
+            recorder.mark("end", f"{change.title} ended")
+            with activity("waiting for the change to settle"):
+                busy_until, unsettled = _await_settlement(recorder, change, settle_timeout_s)
+            _mark_running_traffic(world, after)
+        finally:
+            if transcript := change.transcript():
+                attach_text("Output of the command", transcript)
+            log = recorder.finish()
+            rotated = baseline.adopt_changes()
+
+    if traffic := world.find_traffic():
+        incident = ChangeIncident(world, traffic, None, missing="missing after the change")
+        proof = " ".join(log.summary())
+        incident.injection = Injection(cast(Fault, TeamChange(change.title)), "", "", proof, before, after, after)
+        incident.recovery_budget = NOT_DERIVED
+        incident.ready_pods_before = ready_pods
+        world.incident = incident
+    result = ChangeResult(number, busy_until - started_at, unsettled, rotated, was_seen=bool(log.total))
+    world.things.put(result)
+    return result
+
+
+def _admit_in_every_stream(world: World) -> list[Marker]:
+    """Raise Refusal if any traffic already fails. Return the hooks that mark the start of the change."""
+    markers: list[Marker] = []
+    for name in [*streams.others(world), streams.selected(world)]:
+        with streams.selecting(world, name):
+            traffic = world.find_traffic()
+            if traffic and not traffic.running_probes.stopped:
+                markers.extend(guard_of(world).admit_fault(traffic.running_probes.own_runs))
+    return markers
+
+
+def _mark_running_traffic(world: World, mark: str) -> None:
+    for traffic in world.all_traffic:
+        if not traffic.running_probes.stopped:
+            traffic.run.mark(mark)
+
+
+def _await_settlement(recorder: ChangeRecorder, change: Change, timeout_s: float) -> tuple[float, Explanation | None]:
+    """Wait for the cluster. Return when it was last busy and, if the wait was given up, why."""
+    ended_at = SYSTEM_CLOCK.now()
+    deadline = Deadline(timeout_s)
+    while not (state := recorder.settlement(since=ended_at)).is_settled:
+        if change.is_interrupted():
+            reason = "holdfast was interrupted before the change had settled"
+            remedy = "Check the state of the release yourself."
+        elif state.is_stuck:
+            reason = "The change is stuck"
+            remedy = "Complete the rollout, or roll it back."
+        elif deadline.over:
+            reason = f"The change had not settled {format_elapsed(timeout_s)} after {change.title} ended"
+            remedy = "If it needs longer, raise `watch.settle_timeout` in the profile."
+        else:
+            SYSTEM_CLOCK.sleep(POLL_INTERVAL_S)
+            continue
+        headline = f"{reason}, so its full effect was not measured."
+        attach_caveat(headline)
+        return SYSTEM_CLOCK.now(), Explanation(headline, observations=state.pending, remedies=[remedy])
+    return SYSTEM_CLOCK.now() - QUIET_S, None
+
+
+def assert_deployment_complete(world: World, limit: float) -> None:
+    """Raise Broken unless holdfast's rollout, or else what the team's command started, was complete in time."""
+    result = world.things.find(ChangeResult)
+    if result is None or world.things.find(rollout.Release):
+        rollout.assert_rollout_complete(world, limit)
+    elif result.seconds > limit:
+        headline = f"The deployment was still under way after {result.seconds:.0f} s. The limit is {limit:g} s."
+        raise Broken(Explanation(headline, observations=result.unsettled.observations if result.unsettled else ()))
+    elif result.unsettled:
+        raise Unknown(result.unsettled)
+    elif not result.was_seen:
+        raise Unknown("No change was seen in the cluster, so there is no deployment to judge.")

@@ -1,0 +1,166 @@
+"""Judges the traffic of a watch against its limits. Each check reports its figure, with or without a limit."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from contextlib import contextmanager
+from dataclasses import replace
+from decimal import Decimal
+from math import inf
+
+from holdfast.base.errors import Broken, Unknown, explanation_of
+from holdfast.base.expect import expect
+from holdfast.base.explanation import Explanation
+from holdfast.checks import failed_requests, sample, served
+from holdfast.checks.watch.change import ChangeResult
+from holdfast.checks.web import read_back
+from holdfast.failover import ledger, readers
+from holdfast.profiles.stores import QUEUE
+from holdfast.report.outages import PublishedOutage, describe_outage, verdict_of_bounds
+from holdfast.report.requests import RequestFigures
+from holdfast.scenario.incident import incident_of
+from holdfast.scenario.inspections.comparison import has_no_differences
+from holdfast.scenario.judging.outages import unreported_outages
+from holdfast.scenario.world import World
+from holdfast.verdicts.verdict import describe_own_failures
+
+LATENCY_PERCENTILE = 95
+_MAX_ERRORS_SHOWN = 3
+
+
+def end_traffic(world: World, within: float) -> None:
+    """Stop the traffic as soon as it has succeeded steadily for a while, or else after about `within` seconds."""
+    world.traffic.settle(incident_of(world).fault_started_at, within, lambda: True)
+    world.traffic.stop_all()
+
+
+def assert_no_lost_writes(world: World) -> None:
+    """Raise Broken unless every confirmed write is read back intact."""
+    store = world.suite.profile.stores.get(world.subject)
+    if store is None:
+        _require_readable(world)
+        read_back.assert_every_write_once(world)
+    elif store.noun == QUEUE:
+        readers.require_all_delivered(world, QUEUE)
+    else:
+        comparison = ledger.check_confirmed_data(world, store.noun)
+        expect(comparison, has_no_differences(), comparison.headline)
+
+
+def _require_readable(world: World) -> None:
+    """If the website was still failing at the end, try one read-back. The usual one would retry for minutes."""
+    if any(outage.most is None for outage in unreported_outages(world.traffic)):
+        world.traffic.listed()
+
+
+def assert_downtime(world: World, limit: float | None) -> None:
+    """Report every outage. Raise Broken if one was longer than the limit, and Unknown if one may have been.
+
+    An outage is a period in which requests failed or stalled. The mere time between two responses is none, so a limit
+    of zero can be kept.
+    """
+    traffic = world.traffic
+    statistics = served.collect_statistics(world).all_requests
+    outages = [_with_limit(outage, limit) for outage in unreported_outages(traffic)]
+    if not outages:
+        raise Unknown("No request was recorded during the change.")
+    for outage in outages:
+        outage.attach()
+    traffic.step_results.conclusions.append(lambda: {probe: [(-inf, inf)] for probe in traffic.judged_probes})
+    if limit is None:
+        return
+
+    def explain(outage: PublishedOutage) -> Explanation:
+        downtime = describe_outage(replace(outage, promised=None))
+        headline = f"At {traffic.specification.target}, {downtime}. The limit on downtime is {limit:g} s."
+        return Explanation(headline, causes=statistics.causes, observations=statistics.errors[:_MAX_ERRORS_SHOWN])
+
+    for outage in outages:
+        if verdict_of_bounds(outage) != "broken":
+            continue
+        others = statistics.without_self_inflicted
+        if others and not others.failed:
+            raise Unknown(describe_own_failures(statistics.failed))
+        if outage.failed == 0 and outage.least - sample.longest_pause(traffic) <= limit:
+            raise Unknown(explain(outage).with_note("Note", "The observer itself was held up, which may explain it."))
+        with _unless_locked_out(world):
+            raise Broken(explain(outage))
+    for outage in outages:
+        if verdict_of_bounds(outage) == "not known":
+            raise Unknown(explain(outage).with_note("Note", "The limit lies between the bounds of the measurement."))
+    _require_evidence(world, statistics, tolerated_gap_s=limit)
+
+
+def _with_limit(outage: PublishedOutage, limit: float | None) -> PublishedOutage:
+    """Return the outage with its limit. Traffic that keeps a limit of zero is not held to one below its resolution."""
+    limited = replace(outage, promised=limit)
+    return outage if outage.is_pause and verdict_of_bounds(limited) != "kept" else limited
+
+
+def assert_failed_requests(world: World, limit: str) -> None:
+    """Report the requests. Raise Broken if more have failed than `limit`, which is a count, a percentage or empty."""
+    steady = served.collect_statistics(world)
+    statistics = steady.all_requests
+    percentiles = [round(steady.latency_percentile(share), 4) for share in (50, 95, 99) if steady.latencies]
+    RequestFigures(statistics.requests, statistics.failed, *percentiles).attach()
+    if not limit:
+        return
+    with _unless_locked_out(world):
+        if limit.endswith("%"):
+            failed_requests.assert_error_rate(world, Decimal(limit.removesuffix("%")))
+        else:
+            _assert_failure_count(world, statistics, int(limit))
+
+
+def _assert_failure_count(world: World, statistics: served.RequestStatistics, limit: int) -> None:
+    if statistics.failed > limit:
+        others = statistics.without_self_inflicted
+        if others and others.failed <= limit:
+            raise Unknown(describe_own_failures(statistics.failed - others.failed))
+        target = world.traffic.specification.target
+        headline = (
+            f"{statistics.failed:,} of {statistics.requests:,} requests to {target} failed. The limit is {limit}."
+        )
+        raise Broken(Explanation(headline, causes=statistics.causes, observations=statistics.errors))
+    if any(outage.most is None for outage in unreported_outages(world.traffic)):
+        raise Unknown("Requests were still failing when the measurement ended, so their final number is not known.")
+    _require_evidence(world, statistics, tolerated_gap_s=0.0)
+
+
+def assert_latency(world: World, limit: float) -> None:
+    """Raise Broken unless 95 % of the successful requests took at most `limit` seconds."""
+    statistics = served.collect_statistics(world)
+    if not statistics.latencies:
+        raise Unknown("No request succeeded during the change, so there is no latency to judge.")
+    headline = f"The p{LATENCY_PERCENTILE} latency of {world.traffic.specification.target} was over {limit * 1000:g} ms"
+    expect(statistics, served.were_served_within(LATENCY_PERCENTILE, limit), headline)
+
+
+def require_settled(world: World) -> None:
+    """Raise Unknown if the measurement ended before the change had settled."""
+    if unsettled := world.things.get(ChangeResult).unsettled:
+        raise Unknown(unsettled)
+
+
+def _require_evidence(world: World, statistics: served.RequestStatistics, tolerated_gap_s: float) -> None:
+    """Raise Unknown if there were too few requests for a pass, or the observer has missed a part of the change."""
+    if statistics.requests < statistics.needed:
+        raise Unknown(f"Only {statistics.requests} of the {statistics.needed} requests that a pass needs were made.")
+    del tolerated_gap_s
+    sample.longest_pause(world.traffic)
+
+
+@contextmanager
+def _unless_locked_out(world: World) -> Iterator[None]:
+    """Make a broken limit inconclusive if the change has replaced the password with which the traffic signs in."""
+    try:
+        yield
+    except Broken as broken:
+        rotated = world.things.get(ChangeResult).rotated_credentials
+        if not rotated:
+            raise
+        note = (
+            f"holdfast's traffic kept the old value of {', '.join(rotated)}, so only its own requests may have failed."
+        )
+        remedy = "Give holdfast an account that the change leaves alone."
+        raise Unknown(replace(explanation_of(broken), remedies=[remedy]).with_note("Note", note)) from broken

@@ -1,0 +1,125 @@
+"""Shows a command's output as it comes, with secrets masked, and keeps its end for the report."""
+
+from __future__ import annotations
+
+import codecs
+import contextlib
+import os
+import queue
+import re
+import subprocess
+import threading
+from collections.abc import Callable
+from itertools import groupby
+
+from holdfast.base.waiting import Deadline
+from holdfast.checks.watch.masking import CommandMasker
+from holdfast.report.redaction import replace_control_characters
+
+Show = Callable[[str], object]
+
+KEPT_CHARACTERS = 256 * 1024
+_CHUNK_BYTES = 64 * 1024
+_MAX_WAITING_CHUNKS = 256  # beyond these, the command waits for the console, as it would without holdfast
+_BATCH_S = 0.5  # the Secrets are read before each batch of output, so this limits the calls to the API server
+_CLOSE_TIMEOUT_S = 1.0  # a background process that the command has left keeps the pipe open
+_FLUSH_TIMEOUT_S = 30.0
+_COLOUR_CODE = re.compile(r"\x1b\[[0-9;]*[A-Za-z]")
+# Waits until holdfast has ended, and then empties the pipe. Without a reader, the command would die of SIGPIPE.
+_SPARE_READER = ("/bin/sh", "-c", "read _ <&1; exec cat >/dev/null")
+
+
+class CommandOutput:
+    """Reads the pipes of one command. With `shows_prompts`, it does not wait for the end of a line."""
+
+    def __init__(self, masker: CommandMasker, *, shows_prompts: bool = False) -> None:
+        self._masker = masker
+        self._shows_prompts = shows_prompts
+        self._waiting: queue.Queue[tuple[Show, str]] = queue.Queue(_MAX_WAITING_CHUNKS)
+        self._readers: list[threading.Thread] = []
+        self._printer = threading.Thread(target=self._show_batches, name="command output", daemon=True)
+        self._wake_printer = threading.Event()
+        self._closed = False
+        self._tail = ""
+        self._is_cut = False
+        self._printer.start()
+
+    def open_pipe(self, show: Show) -> int:
+        """Return a file descriptor whose data goes to `show`. The caller closes it once the command has it."""
+        read_end, write_end = os.pipe()
+        lifeline_end, lifeline = os.pipe()
+        spare_reader = subprocess.Popen(
+            _SPARE_READER,
+            stdin=read_end,
+            stdout=lifeline_end,
+            stderr=subprocess.DEVNULL,
+            env={"PATH": os.defpath},
+            start_new_session=True,
+        )
+        os.close(lifeline_end)
+
+        def read() -> None:
+            try:
+                self._read_lines(read_end, show)
+            finally:
+                os.close(read_end)
+                os.close(lifeline)
+            spare_reader.wait()
+
+        self._readers.append(threading.Thread(target=read, name="command pipe", daemon=True))
+        self._readers[-1].start()
+        return write_end
+
+    def close(self) -> None:
+        """Show the rest of the output. Whatever comes later is discarded."""
+        self._wake_printer.set()
+        deadline = Deadline(_CLOSE_TIMEOUT_S)
+        for reader in self._readers:
+            reader.join(deadline.left())
+        self._closed = True
+        self._wake_printer.set()
+        self._printer.join(_FLUSH_TIMEOUT_S)
+
+    def text(self) -> str:
+        """Return the end of the output, without secrets and colours."""
+        text = self._tail
+        if self._is_cut:  # half a secret would not be recognised, so the partial first line goes too
+            text = "(The earlier output is left out.)\n" + text.partition("\n")[2]
+        return replace_control_characters(self._masker.mask(_COLOUR_CODE.sub("", text)))
+
+    def _read_lines(self, descriptor: int, show: Show) -> None:
+        """Queue whole lines, because a secret is recognised only in one piece."""
+        decoder = codecs.getincrementaldecoder("utf-8")("replace")
+        unfinished = ""
+        while (chunk := os.read(descriptor, _CHUNK_BYTES)) and not self._closed:
+            text = unfinished + decoder.decode(chunk)
+            end = max(text.rfind("\n"), text.rfind("\r")) + 1
+            if self._shows_prompts or len(text) - end > _CHUNK_BYTES:
+                end = len(text)
+            unfinished = text[end:]
+            self._enqueue(show, text[:end])
+        if unfinished:
+            self._enqueue(show, f"{unfinished}\n")
+
+    def _enqueue(self, show: Show, text: str) -> None:
+        if self._waiting.full():
+            self._wake_printer.set()
+        if text:
+            self._waiting.put((show, text))
+
+    def _show_batches(self) -> None:
+        while not (self._closed and self._waiting.empty()):
+            self._wake_printer.wait(_BATCH_S)
+            self._wake_printer.clear()
+            batch = [self._waiting.get() for _ in range(self._waiting.qsize())]
+            if batch:
+                with contextlib.suppress(Exception):  # if this thread died, the command would block on a full pipe
+                    self._show_batch(batch)
+
+    def _show_batch(self, batch: list[tuple[Show, str]]) -> None:
+        everything = self._tail + "".join(text for _, text in batch)
+        self._is_cut |= len(everything) > KEPT_CHARACTERS
+        self._tail = everything[-KEPT_CHARACTERS:]
+        self._masker.refresh()
+        for show, chunks in groupby(batch, key=lambda chunk: chunk[0]):
+            show(self._masker.mask("".join(text for _, text in chunks)))

@@ -1,0 +1,120 @@
+"""Chooses the traffic that a watch measures, and writes a small behave project with a scenario for each.
+
+It is a project of its own, so that neither the team's hooks nor its steps run during a release.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass
+from pathlib import Path
+
+from holdfast.base.files import write_atomically
+from holdfast.profiles import Profile
+from holdfast.profiles.watch import WatchLimits
+from holdfast.runner.feature_targets import FeatureTarget, target_of_entry
+
+_ENVIRONMENT = "from holdfast.runner.hooks import *\nfrom holdfast.commands.watch.hooks import before_features\n"
+_STEPS = "import holdfast.commands.watch.steps\n"
+
+
+@dataclass(frozen=True, slots=True)
+class TrafficKind:
+    """One kind of traffic, in the words of its scenario."""
+
+    name: str
+    scenario: str
+    given: str
+
+
+PAGES = TrafficKind("pages", "Pages are served during the change", "holdfast keeps requesting the page")
+JOURNEY = TrafficKind("journey", "The journey works during the change", "holdfast keeps repeating the journey")
+WRITES = TrafficKind("writes", "Writes are accepted during the change", "holdfast keeps writing to the store")
+
+
+@dataclass(frozen=True, slots=True)
+class WatchedTraffic:
+    """The traffic of one scenario."""
+
+    target: FeatureTarget
+    kind: TrafficKind
+    writes: bool
+
+    def __str__(self) -> str:
+        return f"{self.target} ({self.kind.name})"
+
+
+def plan_traffic(profiles: Mapping[str, Profile]) -> dict[str, WatchedTraffic]:
+    """Return all traffic of these profiles, by the name of its feature file."""
+    planned: dict[str, WatchedTraffic] = {}
+    for name, profile in profiles.items():
+        for entry, kind, writes in _traffic_of(profile):
+            target = target_of_entry(profiles, name, entry)
+            stem = re.sub(r"\W+", "-", f"{target} {kind.name}").lower()
+            while f"{stem}.feature" in planned:
+                stem += "-2"
+            planned[f"{stem}.feature"] = WatchedTraffic(target, kind, writes)
+    return planned
+
+
+def _traffic_of(profile: Profile) -> Iterator[tuple[str, TrafficKind, bool]]:
+    for name, site in profile.web.items():
+        yield name, PAGES, False
+        if site.default_journey:
+            yield name, JOURNEY, site.has_write
+    for name in _stores_under_test(profile):
+        if not _why_no_writes(profile, name):
+            yield name, WRITES, True
+
+
+def _stores_under_test(profile: Profile) -> Iterator[str]:
+    """Yield the stores that the profile is about. One that only stands behind a website is measured through that."""
+    for name, store in profile.stores.items():
+        if not profile.web or {profile.kind_of(name), store.noun} & set(profile.promises):
+            yield name
+
+
+def _why_no_writes(profile: Profile, name: str) -> str:
+    if store := profile.external_stores.get(name):
+        return profile.allow.why_no_test_data(store.name)
+    return profile.why_no_test_data_in(name)
+
+
+def describe_omissions(profile: Profile) -> Iterator[str]:
+    """Yield a sentence for each thing in the profile that a watch does not use."""
+    for name in _stores_under_test(profile):
+        if reason := _why_no_writes(profile, name):
+            yield f'The store "{name}" is not measured: {reason}.'
+    if profile.stop_when:
+        yield "A watch does not read `stop_when`: it has no fault to revert, and never stops your change."
+
+
+def feature_text(traffic: WatchedTraffic, limits: WatchLimits) -> str:
+    """Return the feature of one traffic. Writes are read back first, because a lost write is a failed request too."""
+    checks = ["each confirmed write is read back"] if traffic.writes else []
+    checks.append(f"outages are limited to {limits.max_downtime}" if limits.max_downtime else "outages are reported")
+    checks.append(f"failures are limited to {limits.max_failed}" if limits.max_failed else "failures are reported")
+    if limits.max_latency:
+        checks.append(f"p95 latency is limited to {limits.max_latency}")
+    checks.append(f"the change has settled within {limits.settle_timeout}")
+    lines = [
+        "Feature: A watched change",
+        "",
+        f"  Scenario: {traffic.kind.scenario}",
+        f"    Given {traffic.kind.given}",
+        "    When the watched change is made",
+        f"    Then {checks[0]}",
+        *(f"    And {check}" for check in checks[1:]),
+    ]
+    return "\n".join(lines) + "\n"
+
+
+def write_project(folder: Path, planned: Mapping[str, WatchedTraffic], limits: Mapping[str, WatchLimits]) -> list[Path]:
+    """Write the project into a folder, and return its feature files. `limits` has those of each profile."""
+    write_atomically(folder / "environment.py", _ENVIRONMENT)
+    write_atomically(folder / "steps" / "watch_steps.py", _STEPS)
+    return [
+        write_atomically(folder / name, feature_text(traffic, limits[traffic.target.profile]))
+        for name, traffic in planned.items()
+    ]

@@ -1,0 +1,222 @@
+"""Checks the command line of `holdfast watch`, runs its scenarios, and prints their figures and the exit code."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
+from pathlib import Path
+from types import FrameType
+
+from holdfast.base import interrupts
+from holdfast.base.errors import ExitCode, Refusal
+from holdfast.base.paths import workspace_dir
+from holdfast.base.progress import ProgressReporter
+from holdfast.base.terminal import HEARTBEAT
+from holdfast.checks.watch.command import CommandSpec, TeamCommand
+from holdfast.checks.watch.masking import read_secrets
+from holdfast.clusters import choice
+from holdfast.commands.test import run
+from holdfast.commands.watch import plan
+from holdfast.commands.watch.coordinator import ADDRESS_VARIABLE, Coordinator
+from holdfast.failover.external.command import program_name
+from holdfast.profiles import Profile, load_profile, profile_names
+from holdfast.profiles.watch import WatchLimits, parse_duration
+from holdfast.report import folders
+from holdfast.report.commands import CommandRecord, record_file
+from holdfast.report.model import read_run
+from holdfast.report.watch_figures import watch_figures
+from holdfast.runner.conclusion import read_run_verdict
+
+_USAGE = "Use one of `-- COMMAND`, `--command NAME` and `--for 20m`."
+_LAB_NODES = 3
+_POLL_INTERVAL_S = 0.25
+
+
+@dataclass(frozen=True, slots=True)
+class WatchRequest:
+    """The command line of a watch, and the caller's environment."""
+
+    arguments: Sequence[str] = field(default=(), repr=False)
+    command_name: str = ""
+    period: str = ""
+    limits: Mapping[str, str] = field(default_factory=dict)  # by their keys in the profile
+    environment: Mapping[str, str] = field(default_factory=dict, repr=False)
+    notify: str = field(default="", repr=False)
+    junit: bool = False
+    render: bool = True
+    dry_run: bool = False
+    in_cluster: bool = False
+
+
+class Watch:
+    """One call of `holdfast watch`."""
+
+    def __init__(self, request: WatchRequest) -> None:
+        self._request = request
+        self._say: Callable[[str], object] = ProgressReporter().say
+        self._profiles: Mapping[str, Profile] = {}
+        self._limits: dict[str, WatchLimits] = {}
+        self._spec: CommandSpec | None = None
+        self._command: TeamCommand | None = None
+        self._results: Path | None = None
+
+    @property
+    def record(self) -> CommandRecord | None:
+        """What has become of the command so far, or None for a watch without one."""
+        if self._command:
+            return self._command.record
+        request = self._request
+        name = program_name(request.arguments) if request.arguments else request.command_name
+        return CommandRecord(name, "not run") if name else None
+
+    def run(self) -> int:
+        """Measure the change, build the report, and return the exit code."""
+        request = self._request
+        try:
+            planned = self._plan()
+        except Refusal as refusal:
+            if not request.dry_run:
+                run.record_no_results(f"The watch could not begin: {refusal}", None, render=request.render)
+            raise
+        if request.dry_run:
+            self._print_plan(planned)
+            return ExitCode.OK
+        folders.require_writable_results_dir()
+        features = plan.write_project(folders.latest_dir() / "watch", planned, self._limits)
+        # These tags replace any that the team's configuration selects.
+        arguments = [*map(str, features), "--tags=not @wip", "--no-summary", *(["--junit"] if request.junit else [])]
+        code = run.test(
+            arguments,
+            _LAB_NODES,
+            jobs=len(features),
+            seed=None,
+            notify=request.notify,
+            failed=False,
+            in_cluster=False,
+            render=request.render,
+            run_behave=self._run_scenarios,
+        )
+        self._print_figures()
+        return code
+
+    def _plan(self) -> dict[str, plan.WatchedTraffic]:
+        """Read the profiles, and return the traffic to measure. Raise Refusal for a mistake."""
+        request = self._request
+        if sum(map(bool, (request.arguments, request.command_name, request.period))) != 1:
+            raise Refusal("A watch needs either a command or a period.", _USAGE, ExitCode.USAGE)
+        if request.in_cluster:
+            problem = "A watch cannot run as a Job, which has neither your programs nor your files."
+            raise Refusal(problem, "Leave out --in-cluster: the traffic comes from the cluster anyway.", ExitCode.USAGE)
+        self._profiles = {name: load_profile(name) for name in profile_names()}
+        if not self._profiles:
+            raise Refusal("A watch needs a profile.", "Pass --profile, or run `holdfast init`.", ExitCode.USAGE)
+        for name, profile in self._profiles.items():
+            self._limits[name] = profile.watch.model_copy(update=request.limits).with_defaults()
+            if not plan.plan_traffic({name: profile}):
+                remedy = " ".join(["Add a website or a store.", *plan.describe_omissions(profile)])
+                raise Refusal(f"The profile {name} has no traffic to measure.", remedy, ExitCode.USAGE)
+        self._spec = _command_spec(request, self._profiles)
+        if self._spec and (reason := self._spec.why_not_runnable()):
+            raise Refusal(reason, "", ExitCode.USAGE)
+        return plan.plan_traffic(self._profiles)
+
+    def _print_plan(self, planned: Mapping[str, plan.WatchedTraffic]) -> None:
+        self._say("This is a dry run, so no cluster is contacted. A watch would run these scenarios at the same time:")
+        for traffic in planned.values():
+            self._say(f"\n# {traffic}\n{plan.feature_text(traffic, self._limits[traffic.target.profile])}".rstrip())
+        self._say("")
+        for profile in self._profiles.values():
+            for omission in plan.describe_omissions(profile):
+                self._say(omission)
+
+    def _run_scenarios(self, arguments: Sequence[str], environment: dict[str, str]) -> int:
+        """Run behave, and the command when its scenarios are ready. Return the exit code of the watch."""
+        run_dir = Path(environment[folders.RUN_DIR_VARIABLE])
+        folders.watch_marker_file(run_dir).touch()
+        self._results = run_dir / "results"
+        if self._spec:
+            file = record_file(self._results, "watch")
+            self._command = TeamCommand(self._spec, file, self._secret_reader())
+            self._command.record.save(file)
+        seconds = parse_duration(self._request.period or "0s")
+        scenario_count = len(plan.plan_traffic(self._profiles))
+        coordinator = Coordinator(self._command, seconds, self._limits, scenario_count, self._say)
+        with coordinator.serving() as address, HEARTBEAT.muted():
+            # A console that redraws itself would erase the command's output and prompts.
+            behave = run.start_behave(arguments, {**environment, ADDRESS_VARIABLE: address, "TERM": "dumb"})
+            code = await_scenarios(behave, coordinator, self._say)
+        return exit_code(code, self.record, interrupted=coordinator.was_interrupted)
+
+    def _secret_reader(self) -> Callable[[], Iterator[str]]:
+        cluster = choice.choose_cluster().connect()
+
+        def read() -> Iterator[str]:
+            for profile in self._profiles.values():
+                yield from read_secrets(cluster, profile.namespaces).values()
+
+        return read
+
+    def _print_figures(self) -> None:
+        if self._results is None or not os.path.isdir(self._results):
+            return
+        for title, figures in watch_figures(read_run(self._results, read_run_verdict(self._results))).items():
+            self._say(f"\n{title}")
+            for name, figure in figures.items():
+                self._say(f"  {name:<17}{figure}")
+        self._say("")
+
+
+def _command_spec(request: WatchRequest, profiles: Mapping[str, Profile]) -> CommandSpec | None:
+    """Return the command to run, or None for a period. A profile's command runs in the workspace."""
+    if request.arguments:
+        name = program_name(request.arguments)
+        return CommandSpec(name, request.arguments, Path.cwd(), request.environment, inherits_input=True)
+    name = request.command_name
+    if not name:
+        return None
+    definitions = {tuple(profile.commands[name]) for profile in profiles.values() if name in profile.commands}
+    if not definitions:
+        remedy = f"Add `commands: {{{name}: [PROGRAM, ARGUMENT, ...]}}`, or give the command after `--`."
+        raise Refusal(f'The profile has no command "{name}".', remedy, ExitCode.USAGE)
+    if len(definitions) > 1:
+        remedy = "A watch runs one command: give it after `--`."
+        raise Refusal(f'The profiles define the command "{name}" differently.', remedy, ExitCode.USAGE)
+    return CommandSpec(name, definitions.pop(), workspace_dir(), request.environment, inherits_input=True)
+
+
+def await_scenarios(behave: interrupts.Child, coordinator: Coordinator, say: Callable[[str], object]) -> int:
+    """Wait for behave, and for the command if that lasts longer. Return behave's exit code."""
+    is_aborted = False
+
+    def on_signal(number: int, _frame: FrameType | None) -> None:
+        nonlocal is_aborted
+        if coordinator.interrupt(number):
+            say("Interrupted. The verdict follows once the change has ended. To do without it, press Ctrl-C again.")
+        else:
+            is_aborted = True
+            behave.terminate()
+
+    with interrupts.handle_signals(on_signal):
+        code = behave.wait()
+        command = coordinator.command
+        if command and command.record.outcome != "not run":
+            if command.is_running and not is_aborted:
+                say("The measurement has ended early. The command is still running, and holdfast waits for it.")
+            while not (is_aborted or command.ended.wait(_POLL_INTERVAL_S)):
+                pass
+    return code
+
+
+def exit_code(behave_code: int, command: CommandRecord | None, *, interrupted: bool) -> int:
+    """Return the exit code of a watch. Once the command has run, it is never that of a refusal."""
+    if interrupted:
+        return ExitCode.INTERRUPTED
+    if command is None:
+        return ExitCode.PROMISE_BROKEN if behave_code == ExitCode.COMMAND_NOT_RUN else behave_code
+    if command.outcome == "not run":
+        is_refusal = ExitCode.USAGE <= behave_code < ExitCode.UNSAFE_TARGET
+        return behave_code if is_refusal else ExitCode.COMMAND_NOT_RUN
+    if command.outcome != "succeeded":
+        return ExitCode.COMMAND_FAILED
+    return behave_code if behave_code in (ExitCode.OK, ExitCode.UNREAD) else ExitCode.PROMISE_BROKEN

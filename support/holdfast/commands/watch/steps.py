@@ -1,0 +1,107 @@
+"""The steps of the scenarios that `plan.py` writes. No other run loads them."""
+
+from __future__ import annotations
+
+import os
+from dataclasses import replace
+from typing import Any
+
+from holdfast.base.terminal import activity
+from holdfast.checks.watch import judging
+from holdfast.checks.watch.change import measure_change
+from holdfast.commands.watch import plan
+from holdfast.commands.watch.coordinator import ADDRESS_VARIABLE, CoordinatedChange
+from holdfast.failover.base_store import begin_writing, find_any_store
+from holdfast.profiles.watch import parse_duration
+from holdfast.report.caveats import attach_caveat
+from holdfast.report.redaction import mask_secrets
+from holdfast.runner.feature_targets import target_of_feature
+from holdfast.runner.grammar import given, then, when
+from holdfast.scenario.traffic.traffic_guard import guard_of, start_traffic
+from holdfast.scenario.world import BehaveContext, World
+
+
+def _join_watch(world: World) -> None:
+    change = CoordinatedChange(os.environ[ADDRESS_VARIABLE])
+    world.register("leave the watch", change.close)
+    world.things.put(change)
+    mask_secrets(*change.settings.secrets)
+    for omission in plan.describe_omissions(world.suite.profile):
+        attach_caveat(omission)
+
+
+@given(plan.PAGES.given)
+def pages_are_requested(context: BehaveContext) -> None:
+    """Keep requesting the website's page: less often if its journey runs too."""
+    system = context.world.installation
+    _join_watch(context.world)
+    kind = "looking at pages as usual" if system.profile.site.default_journey else "looking at pages"
+    start_traffic(context.world, system.customers(kind))
+
+
+@given(plan.JOURNEY.given)
+def journey_is_repeated(context: BehaveContext) -> None:
+    """Keep repeating the website's journey, with its writes."""
+    _join_watch(context.world)
+    start_traffic(context.world, context.world.installation.customers("using the website"))
+
+
+@given(plan.WRITES.given)
+def store_is_written_to(context: BehaveContext) -> None:
+    """Keep writing test data to the store."""
+    world = context.world
+    _join_watch(world)
+    noun = world.suite.profile.stores[world.subject].noun
+    start_traffic(world, begin_writing(find_any_store(world.installation, noun)))
+
+
+@when("the watched change is made")
+def change_is_made(context: Any) -> None:
+    """Measure from the start of the command, or of the period, until the cluster has settled and requests succeed."""
+    world: World = context.world
+    change = world.things.get(CoordinatedChange)
+    limits = change.settings.limits[target_of_feature(context.feature).profile]
+    # A higher rate would load a live system, and one scenario's burst would show in the latency of the others.
+    world.traffic.specification = replace(world.traffic.specification, max_rate=0.0)
+    with activity("warming up"):
+        guard_of(world).warm_up()
+        change.await_other_traffic()
+    measure_change(world, change, parse_duration(limits.settle_timeout))
+    if change.is_interrupted():
+        world.traffic.stop_all()
+    else:
+        judging.end_traffic(world, world.suite.limits.settle + parse_duration(limits.max_downtime or "0s"))
+    context.scenario.continue_after_failed_step = True
+
+
+@then("each confirmed write is read back")
+def writes_are_read_back(context: BehaveContext) -> None:
+    """No confirmed write is lost, altered or stored twice."""
+    judging.assert_no_lost_writes(context.world)
+
+
+@then("outages are reported")
+@then("outages are limited to {limit}")
+def outages_are_limited(context: BehaveContext, limit: str = "") -> None:
+    """No period of failed or stalled requests was longer than the limit."""
+    judging.assert_downtime(context.world, parse_duration(limit) if limit else None)
+
+
+@then("failures are reported")
+@then("failures are limited to {limit}")
+def failures_are_limited(context: BehaveContext, limit: str = "") -> None:
+    """At most this number or share of the requests has failed."""
+    judging.assert_failed_requests(context.world, limit)
+
+
+@then("p95 latency is limited to {limit}")
+def latency_is_limited(context: BehaveContext, limit: str) -> None:
+    """95 % of the successful requests were answered within the limit."""
+    judging.assert_latency(context.world, parse_duration(limit))
+
+
+@then("the change has settled within {limit}")
+def change_has_settled(context: BehaveContext, limit: str) -> None:
+    """The rollouts and Jobs of the change were over when the measurement ended."""
+    del limit  # the When step has applied it
+    judging.require_settled(context.world)

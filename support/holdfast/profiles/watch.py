@@ -1,0 +1,76 @@
+"""The team's own commands, and the limits of `holdfast watch`. Its flags accept the same values."""
+
+from __future__ import annotations
+
+import re
+from typing import Annotated, Any
+
+from pydantic import BeforeValidator, WithJsonSchema
+
+from holdfast.profiles.section import Section
+
+_SECONDS_PER_UNIT = {"ms": 0.001, "s": 1, "m": 60, "h": 3600}
+_AMOUNT = r"(\d+(?:\.\d+)?) ?(ms|s|m|h)"
+_TEXT_OR_NUMBER = WithJsonSchema({"type": ["string", "integer"]})
+
+
+def parse_duration(text: str) -> float:
+    """Return the seconds in a duration such as 500ms or 1h30m. Raise ValueError if it is none."""
+    if not re.fullmatch(f"0|({_AMOUNT})+", text):
+        raise ValueError("write a duration with its unit, such as 0s, 500ms, 20m or 1h30m")
+    return float(sum(float(number) * _SECONDS_PER_UNIT[unit] for number, unit in re.findall(_AMOUNT, text)))
+
+
+def validate_duration(value: object) -> str:
+    """Return a duration as text. Raise ValueError if it is none."""
+    parse_duration(str(value))
+    return str(value)
+
+
+def validate_positive_duration(value: object) -> str:
+    """Return a duration as text. Raise ValueError if it is none, or zero."""
+    if not parse_duration(str(value)):
+        raise ValueError("write a duration above zero, such as 500ms or 20m")
+    return str(value)
+
+
+def validate_failure_limit(value: object) -> str:
+    """Return a count or a percentage as text. Raise ValueError if it is neither."""
+    if not re.fullmatch(r"\d+|\d?\d(\.\d+)? ?%", str(value)):
+        raise ValueError("write a number of requests such as 0, or a share below 100% such as 0.5%")
+    return str(value)
+
+
+def _validate_command(value: Any) -> list[str]:
+    """Require a list of arguments. Errors never repeat the value, because it may hold a secret."""
+    if not isinstance(value, list) or not value:
+        raise ValueError("write a list, the program first, because no shell is used: [helm, upgrade, shop, ./chart]")
+    arguments = [str(argument) if type(argument) is int else argument for argument in value]
+    if not all(isinstance(argument, str) and "\0" not in argument for argument in arguments) or not arguments[0]:
+        raise ValueError("each argument must be a string, and the first names the program; quote other values")
+    return arguments
+
+
+Command = Annotated[list[str], BeforeValidator(_validate_command)]
+_Duration = Annotated[str, BeforeValidator(validate_duration), _TEXT_OR_NUMBER]
+_PositiveDuration = Annotated[str, BeforeValidator(validate_positive_duration)]
+_FailureLimit = Annotated[str, BeforeValidator(validate_failure_limit), _TEXT_OR_NUMBER]
+
+
+class WatchLimits(Section):
+    """The limits of `holdfast watch`. Each has a flag of the same name, which overrides it."""
+
+    max_downtime: _Duration = ""
+    """the longest outage, such as 0s; without this and `max_failed`: 2s"""
+    max_failed: _FailureLimit = ""
+    """how many requests may fail, such as 3 or 0.5%; without this and `max_downtime`: 0"""
+    max_latency: _PositiveDuration = ""
+    """the time within which 95 % of the requests must be answered, such as 500ms"""
+    settle_timeout: _PositiveDuration = "10m"
+    """how long to wait for rollouts and Jobs after the command has ended, also in a scenario"""
+
+    def with_defaults(self) -> WatchLimits:
+        """Return the limits that apply. A team that allows some downtime or failures gets no default for the other."""
+        if self.max_downtime or self.max_failed:
+            return self
+        return self.model_copy(update={"max_downtime": "2s", "max_failed": "0"})

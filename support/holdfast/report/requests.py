@@ -1,0 +1,39 @@
+"""How many requests a watch has sent, how many of them failed, and how long the others took."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import asdict, dataclass
+from pathlib import Path
+from typing import Any
+
+from holdfast.report.attach import attach_json, read_attached
+
+_ATTACHMENT_NAME = "Requests during the change"
+
+
+@dataclass(frozen=True, slots=True)
+class RequestFigures:
+    """The field names are those of results.json. The percentiles are None if no request succeeded."""
+
+    sent: int
+    failed: int
+    p50_s: float | None = None
+    p95_s: float | None = None
+    p99_s: float | None = None
+
+    def describe_latency(self) -> str:
+        """Describe the percentiles, such as "p50 12 ms, p95 40 ms, p99 85 ms"."""
+        percentiles = {"p50": self.p50_s, "p95": self.p95_s, "p99": self.p99_s}
+        texts = [f"{name} {seconds * 1000:.0f} ms" for name, seconds in percentiles.items() if seconds is not None]
+        return ", ".join(texts) or "no request succeeded"
+
+    def attach(self) -> None:
+        """Attach the figures to the running step."""
+        attach_json(_ATTACHMENT_NAME, asdict(self))
+
+
+def requests_of(raw_result: Mapping[str, Any], results: Path) -> RequestFigures | None:
+    """Return the figures in an Allure result, or None if it has none."""
+    fields = next(read_attached(raw_result, results, _ATTACHMENT_NAME), None)
+    return RequestFigures(**fields) if fields else None

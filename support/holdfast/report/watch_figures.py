@@ -1,0 +1,42 @@
+"""The four figures of each traffic of a watch, for the console, the summary and the first page."""
+
+from __future__ import annotations
+
+from holdfast.report.model import RunReport, ScenarioReport, describe_lost_writes
+from holdfast.report.outages import format_outage_duration
+from holdfast.report.verdict import verdict_label
+
+FIGURE_NAMES = ("Verdict", "Downtime", "Failed requests", "Latency", "Confirmed writes")
+
+
+def watch_figures(run: RunReport) -> dict[str, dict[str, str]]:
+    """Return each figure by its name, for each scenario of a watch by its title. Other runs have none."""
+    figures = {}
+    for check in run.checks:
+        if check.requests:
+            values = (
+                verdict_label(check.verdict),
+                _describe_downtime(check),
+                f"{check.requests.failed:,} of {check.requests.sent:,}",
+                check.requests.describe_latency(),
+                describe_lost_writes(check.writes) if check.writes else "not checked",
+            )
+            figures[f"{check.result.subject}: {check.result.name}"] = dict(zip(FIGURE_NAMES, values, strict=True))
+    return dict(sorted(figures.items()))
+
+
+def watch_rows(run: RunReport) -> list[list[str]]:
+    """Return the same figures as the rows of a table, each after its title."""
+    return [[title, *figures.values()] for title, figures in watch_figures(run).items()]
+
+
+def _describe_downtime(check: ScenarioReport) -> str:
+    measured = [fault_outage.outage for fault_outage in check.outages]
+    if not measured:
+        return "inconclusive"
+    outages = [outage for outage in measured if not outage.is_pause]
+    if not outages:
+        return f"none ({format_outage_duration(measured[0])} between two responses)"
+    worst = max(outages, key=lambda outage: (outage.most is None, outage.least))
+    count = f" (the longest of {len(outages)})" if len(outages) > 1 else ""
+    return format_outage_duration(worst) + count
