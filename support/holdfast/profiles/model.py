@@ -20,6 +20,7 @@ from holdfast.profiles.section import Section as Section  # systems with a secti
 from holdfast.profiles.stop import StopCondition, require_named_conditions
 from holdfast.profiles.stores import KINDS, NO_PODS, StoreSection, is_noun, nouns_of
 from holdfast.profiles.values import Name, Namespace, SecretKey
+from holdfast.profiles.watch import Command, WatchLimits
 from holdfast.profiles.website import Web
 from holdfast.profiles.workload import Autoscaler, WorkloadSection
 
@@ -182,6 +183,10 @@ class Profile(_Stores):
     """opt-ins for what holdfast does not do by default, each with a reason"""
     stop_when: Annotated[dict[str, StopCondition], BeforeValidator(require_named_conditions)] = {}
     """named health pages and Prometheus queries; if one turns unhealthy, the run reverts its faults and stops"""
+    commands: dict[str, Command] = Field({}, repr=False)
+    """your own commands by name, each a list of arguments, for `When the command "deploy" is run`"""
+    watch: WatchLimits = Field(WatchLimits(), repr=False)
+    """the limits of `holdfast watch`"""
     jobs: int = Field(default=2, ge=1)
     """how many scenarios may run at the same time: harmless ones, or those of profiles that share nothing"""
     shares_nothing: bool | None = None

@@ -44,7 +44,7 @@ def validate_failure_limit(value: object) -> str:
 def _validate_command(value: Any) -> list[str]:
     """Require a list of arguments. Errors never repeat the value, because it may hold a secret."""
     if not isinstance(value, list) or not value:
-        raise ValueError("write a list, the program first, because no shell is used: [helm, upgrade, shop, ./chart]")
+        raise ValueError("write a list, the program first, because no shell is used: [helm, upgrade, web, ./chart]")
     arguments = [str(argument) if type(argument) is int else argument for argument in value]
     if not all(isinstance(argument, str) and "\0" not in argument for argument in arguments) or not arguments[0]:
         raise ValueError("each argument must be a string, and the first names the program; quote other values")

@@ -110,6 +110,8 @@ def assert_failed_requests(world: World, limit: str) -> None:
             failed_requests.assert_error_rate(world, Decimal(limit.removesuffix("%")))
         else:
             _assert_failure_count(world, statistics, int(limit))
+    if any(outage.most is None for outage in unreported_outages(world.traffic)):
+        raise Unknown("Requests were still failing when the measurement ended, so their final number is not known.")
 
 
 def _assert_failure_count(world: World, statistics: served.RequestStatistics, limit: int) -> None:
@@ -122,8 +124,6 @@ def _assert_failure_count(world: World, statistics: served.RequestStatistics, li
             f"{statistics.failed:,} of {statistics.requests:,} requests to {target} failed. The limit is {limit}."
         )
         raise Broken(Explanation(headline, causes=statistics.causes, observations=statistics.errors))
-    if any(outage.most is None for outage in unreported_outages(world.traffic)):
-        raise Unknown("Requests were still failing when the measurement ended, so their final number is not known.")
     _require_evidence(world, statistics, tolerated_gap_s=0.0)
 
 

@@ -17,15 +17,15 @@ _HARMLESS_NAME = re.compile(
 )
 _HARMLESS_VALUES = ("true", "false")
 # name=value and "name": "value". The lookahead finds those that are nested, as in --set=password=x.
-_ASSIGNMENT = re.compile(r"""(?<![\w.-])([\w.-]+)(?:=|["']?: ?)(?=("[^"]+"|'[^']+'|(?:\\,|[^\s,])+))""")
+_ASSIGNMENT = re.compile(r"""(?<![\w.-])([\w.-]+)(?:=|["']?: ?)(?=("[^"]+"|'[^']+'|(?:\\,|[^\s,;&])+))""")
 # Places that hold a secret, whatever its name is.
 _SECRET_PLACES = re.compile(
     r"""://[^\s:/@]*:([^\s@]+)@
       | --from-literal[= ][^=\s]+=(\S+)
       | (?:Bearer|Basic)\ (\S+)
       | (?:\ -u|--user)[= ][^\s:]+:(\S+)
-      | (?:mysql|mariadb|mongo|login)\w*\ (?:.*\ )?-p\ ?(\S+)
-      | (?:redis|valkey)-cli\ (?:.*\ )?-a\ (\S+)
+      | (?:\ -p|login\ (?:.*\ )?-p\ )([^\s=]\S*)
+      | -cli\ (?:.*\ )?-a\ (\S+)
       | (?i:password|identified\ by)\ '([^']+)'""",
     re.VERBOSE,
 )

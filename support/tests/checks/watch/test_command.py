@@ -1,0 +1,153 @@
+"""A team's command runs once, gets each signal once, and outlives holdfast."""
+
+from __future__ import annotations
+
+import os
+import pty
+import signal
+import subprocess
+import sys
+import time
+from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+import pytest
+
+from holdfast.base.errors import ExitCode, Refusal
+from holdfast.checks.watch.command import CommandSpec, TeamCommand
+from holdfast.checks.watch.output import KEPT_CHARACTERS
+from holdfast.commands.watch.coordinator import CoordinatedChange, Coordinator
+from holdfast.report.commands import read_commands, record_file
+from support.tests.patience import HUNG_S
+
+pytestmark = pytest.mark.process
+
+# Stands in for holdfast. It runs its arguments as the command, and creates the file `passed` after a signal.
+CALLER = """
+import os, signal, sys
+from pathlib import Path
+from holdfast.checks.watch.command import CommandSpec, TeamCommand
+if os.isatty(0):
+    os.close(os.open(os.ttyname(0), os.O_RDWR))  # makes it the controlling terminal
+command = TeamCommand(CommandSpec("x", sys.argv[1:], Path.cwd(), os.environ, True), Path("record"), list)
+signal.signal(signal.SIGINT, lambda number, _: (command.pass_on(number), Path("passed").touch()))
+command.start(print, print)
+Path("started").touch()
+while not command.ended.wait(0.05): pass
+"""
+COUNTS_SIGNALS = """
+import os, signal, time
+signals = []
+signal.signal(signal.SIGINT, lambda *_: signals.append(1))
+line = input()
+open("ready", "w").close()
+while not os.path.exists("passed"): time.sleep(0.02)
+print(line, len(signals))
+"""
+
+
+def wait_for(condition: Callable[[], object]) -> None:
+    deadline = time.monotonic() + HUNG_S
+    while not condition():
+        assert time.monotonic() < deadline
+        time.sleep(0.02)
+
+
+def shell(folder: Path, script: str, stored: Callable[[], list[str]] = list) -> TeamCommand:
+    return TeamCommand(
+        CommandSpec("deploy", ["sh", "-c", script], folder, os.environ), record_file(folder, "x"), stored
+    )
+
+
+def test_output_is_shown_while_the_command_runs_and_a_secret_that_it_makes_is_masked(tmp_path: Path) -> None:
+    script = "echo fresh$$ > secret; echo now $(cat secret); until [ -e go ]; do sleep 0.02; done; exit 3"
+    command = shell(tmp_path, script, lambda: [file.read_text() for file in tmp_path.glob("secret")])
+    shown: list[str] = []
+    command.start(shown.append, shown.append)
+    wait_for(lambda: shown)
+    (tmp_path / "go").touch()
+    wait_for(command.ended.is_set)
+
+    assert shown[0].startswith("now ")
+    assert (tmp_path / "secret").read_text().strip() not in shown[0] + command.transcript()
+    assert [(record.outcome, record.exit_code) for record in read_commands(tmp_path)] == [("failed", 3)]
+
+
+def test_only_the_end_of_long_output_is_kept_and_a_closed_console_does_no_harm(tmp_path: Path) -> None:
+    def closed(_: str) -> None:
+        raise BrokenPipeError
+
+    command = shell(tmp_path, "seq 1 $((200 * 1000))")
+    command.start(closed, closed)
+    wait_for(command.ended.is_set)
+
+    assert command.record.outcome == "succeeded"
+    assert "\n200000\n" in command.transcript()
+    assert len(command.transcript()) < KEPT_CHARACTERS + 1000
+
+
+def test_the_command_outlives_a_killed_holdfast_and_can_still_print(tmp_path: Path) -> None:
+    script = "until [ -e go ]; do sleep 0.02; done; seq 100000 && touch finished"
+    arguments = [sys.executable, "-c", CALLER, "sh", "-c", script]
+    with subprocess.Popen(arguments, cwd=tmp_path, stdin=subprocess.DEVNULL, start_new_session=True) as caller:
+        wait_for((tmp_path / "started").exists)
+        caller.kill()
+    (tmp_path / "go").touch()
+
+    wait_for((tmp_path / "finished").exists)
+
+
+@pytest.mark.parametrize("has_terminal", [False, True])
+@pytest.mark.parametrize("send", [os.kill, os.killpg], ids=["to holdfast", "to its group"])
+def test_the_command_has_the_input_and_gets_a_signal_once(
+    tmp_path: Path, send: Callable[[int, int], None], *, has_terminal: bool
+) -> None:
+    keyboard, stdin = pty.openpty() if has_terminal else reversed(os.pipe())
+    os.write(keyboard, b"yes\n")
+    arguments = [sys.executable, "-c", CALLER, sys.executable, "-c", COUNTS_SIGNALS]
+    with subprocess.Popen(
+        arguments, cwd=tmp_path, stdin=stdin, stdout=subprocess.PIPE, start_new_session=True
+    ) as caller:
+        wait_for(lambda: (tmp_path / "started").exists() and (tmp_path / "ready").exists())
+        send(caller.pid, signal.SIGINT)
+        output, _ = caller.communicate(timeout=HUNG_S)
+    os.close(keyboard)
+    os.close(stdin)
+
+    assert output.split() == [b"yes", b"1"]
+
+
+def take_part(change: CoordinatedChange) -> str:
+    try:
+        change.await_other_traffic()
+        change.begin()
+        change.await_end()
+        return change.transcript()
+    finally:
+        change.close()
+
+
+def test_several_scenarios_share_one_execution(tmp_path: Path) -> None:
+    coordinator = Coordinator(shell(tmp_path, "echo ran | tee -a log"), 0, {}, 3, print)
+    with coordinator.serving() as address, ThreadPoolExecutor(3) as pool:
+        transcripts = list(pool.map(take_part, [CoordinatedChange(address) for _ in range(3)]))
+
+    assert (tmp_path / "log").read_text() == "ran\n"
+    assert all("\nran\n" in transcript for transcript in transcripts)
+
+
+@pytest.mark.parametrize("obstacle", ["a scenario gives up", "a signal"])
+def test_the_command_is_not_run_after_an_obstacle(tmp_path: Path, obstacle: str) -> None:
+    command = shell(tmp_path, "true")
+    coordinator = Coordinator(command, 0, {}, 1 if obstacle == "a signal" else 2, print)
+    with coordinator.serving() as address:
+        if obstacle == "a signal":
+            assert not coordinator.interrupt(signal.SIGINT)
+        else:
+            CoordinatedChange(address).close()
+        with pytest.raises(Refusal) as refusal:
+            take_part(CoordinatedChange(address))
+
+    assert refusal.value.exit_code == ExitCode.COMMAND_NOT_RUN
+    assert command.record.outcome == "not run"

@@ -1,0 +1,127 @@
+"""The flags, the planned traffic and the exit codes of `holdfast watch`."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Iterator
+from pathlib import Path
+from unittest.mock import patch
+
+import pytest
+import yaml
+from pydantic import ValidationError
+
+from holdfast import cli
+from holdfast.base.errors import ExitCode
+from holdfast.commands.watch.plan import plan_traffic
+from holdfast.commands.watch.run import exit_code
+from holdfast.profiles import Profile
+from holdfast.profiles.watch import WatchLimits, parse_duration
+from holdfast.report.commands import CommandRecord, Outcome
+
+PROFILE = """
+promises: [web]
+cluster: {namespace: shop}
+redis: {sessions: {statefulset: redis, service: redis}}
+web:
+  blog: {url: "http://blog"}
+  shop: {url: "http://shop", write: {path: /orders, body: {name: "{id}"}, read: "/orders/{id}"}}
+commands: {deploy: [touch, deployed]}
+watch: {max_downtime: 30s, max_latency: 1s}
+"""
+
+
+def profile(**keys: object) -> Profile:
+    return Profile.model_validate(yaml.safe_load(PROFILE) | keys)
+
+
+@pytest.fixture
+def workspace(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Path]:
+    (tmp_path / "holdfast.yaml").write_text(PROFILE)
+    monkeypatch.chdir(tmp_path)
+    with patch.dict(os.environ, HOLDFAST_PLATFORM="existing", KUBECONFIG=os.devnull):
+        os.environ.pop("HOLDFAST_PROFILE", None)
+        yield tmp_path
+
+
+def test_every_website_is_measured_and_a_store_only_if_it_is_promised() -> None:
+    planned = plan_traffic({"a": profile(), "b": profile(promises=["redis"], web={})})
+
+    assert list(map(str, planned.values())) == [
+        "blog of a (pages)",
+        "shop of a (pages)",
+        "shop of a (journey)",
+        "sessions of b (writes)",
+    ]
+
+
+def test_a_flag_overrides_the_profile_and_a_dry_run_runs_nothing(
+    workspace: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    assert cli.main(["watch", "--dry-run", "--max-downtime", "0s", "--command", "deploy"]) == ExitCode.OK
+
+    printed = capsys.readouterr().err
+    assert "outages are limited to 0s" in printed
+    assert "latency is limited to 1s" in printed
+    assert not (workspace / "deployed").exists()
+
+
+@pytest.mark.parametrize(
+    "line", ["--command nope", "--for 1m -- touch x", "--in-cluster -- touch x", "-- ./missing", "-- touch x"]
+)
+def test_the_last_line_of_a_refusal_says_that_the_command_was_not_run(
+    workspace: Path, capsys: pytest.CaptureFixture[str], line: str
+) -> None:
+    assert cli.main(["watch", *line.split()]) in (ExitCode.USAGE, ExitCode.NO_PLATFORM)
+
+    assert capsys.readouterr().err.endswith("was NOT run.\n")
+    assert not (workspace / "x").exists()
+
+
+def test_the_options_of_the_command_are_not_holdfasts() -> None:
+    command = ["kubectl", "--context", "x", "exec", "--dry-run", "--", "ls"]
+    options = cli._parse(["watch", "--", *command])
+
+    assert options.arguments[1:] == command
+    assert not options.dry_run
+    assert "context" not in options
+
+
+@pytest.mark.parametrize(
+    "keys",
+    [
+        {"commands": {"deploy": "helm upgrade"}},
+        {"commands": {"deploy": []}},
+        {"watch": {"max_downtime": 5}},
+        {"watch": {"max_failed": 0.5}},
+        {"watch": {"max_failed": "100%"}},
+        {"watch": {"max_latency": "0s"}},
+    ],
+)
+def test_an_unclear_value_is_rejected(keys: dict[str, object]) -> None:
+    with pytest.raises(ValidationError):
+        profile(**keys)
+
+
+def test_durations_and_defaults() -> None:
+    assert list(map(parse_duration, ["0", "500ms", "1h30m"])) == [0, 0.5, 5400]
+    assert WatchLimits().with_defaults().max_failed == "0"
+    assert not WatchLimits(max_downtime="30s").with_defaults().max_failed
+
+
+@pytest.mark.parametrize(
+    ("outcome", "of_behave", "expected"),
+    [
+        ("succeeded", 0, 0),
+        ("succeeded", 1, 1),
+        ("succeeded", 12, 1),
+        ("succeeded", -9, 1),
+        ("failed", 0, 23),
+        ("failed", 1, 23),
+        ("not run", 0, 24),
+        ("not run", 1, 24),
+        ("not run", 12, 12),
+    ],
+)
+def test_exit_codes(outcome: Outcome, of_behave: int, expected: int) -> None:
+    assert exit_code(of_behave, CommandRecord("deploy", outcome), interrupted=False) == expected

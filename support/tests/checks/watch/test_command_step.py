@@ -1,0 +1,74 @@
+"""The step that runs a command does so once, and whatever stops the run leaves the command alone."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from pathlib import Path
+from unittest.mock import MagicMock
+
+import pytest
+
+from holdfast.base.errors import Refusal, Skipped, Unknown
+from holdfast.checks.watch import command_step
+from holdfast.checks.watch.change import Change, ChangeResult
+from holdfast.faults.stop import Stopped
+from holdfast.profiles import Profile
+from holdfast.report.commands import has_failed_command, read_commands
+from holdfast.scenario.suite import OncePerRun
+from holdfast.scenario.world import World
+
+pytestmark = pytest.mark.process
+
+
+@pytest.fixture(autouse=True)
+def _without_a_cluster(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    def measure(_world: World, change: Change, _timeout: float) -> ChangeResult:
+        change.begin()
+        change.await_end()
+        return ChangeResult(1, 0.0)
+
+    monkeypatch.setattr(command_step, "measure_change", measure)
+    monkeypatch.setattr(command_step, "injector", MagicMock())
+    monkeypatch.setattr(command_step, "workspace_dir", lambda: tmp_path)
+    monkeypatch.setattr(command_step, "results_dir", lambda: tmp_path)
+
+
+def world_with(script: str = "echo ran >> log; exit 3") -> World:
+    keys = {"promises": [], "cluster": {"namespace": "shop"}, "commands": {"deploy": ["sh", "-c", script]}}
+    return World(MagicMock(profile=Profile.model_validate(keys), once=OncePerRun()), "test")
+
+
+def deploy(world: World, show: Callable[[str], object] = print) -> None:
+    command_step.run_command(world, "deploy", "a scenario", show)
+
+
+def test_neither_a_retry_nor_another_profile_repeats_the_command(tmp_path: Path) -> None:
+    world = world_with()
+    deploy(world)
+    with pytest.raises(Unknown):
+        deploy(world)
+    with pytest.raises(Skipped):
+        deploy(world_with())
+
+    assert (tmp_path / "log").read_text() == "ran\n"
+    assert has_failed_command(tmp_path)
+
+
+def test_a_command_that_a_guard_has_prevented_can_be_run_later(tmp_path: Path) -> None:
+    world = world_with()
+    world.suite.stop.check_before_fault.side_effect = Stopped("Errors are high.")
+    with pytest.raises(Refusal, match="was NOT run"):
+        deploy(world)
+    assert not (tmp_path / "log").exists()
+
+    deploy(world_with())
+    assert (tmp_path / "log").exists()
+
+
+def test_a_stop_condition_waits_for_the_command(tmp_path: Path) -> None:
+    world = world_with("until [ -e stopped ]; do sleep 0.02; done")
+    world.suite.check_lease.side_effect = [None, Stopped("Errors are high.")]
+    with pytest.raises(Stopped):
+        deploy(world, lambda _: (tmp_path / "stopped").touch())
+
+    assert [command.outcome for command in read_commands(tmp_path)] == ["succeeded"]

@@ -1,0 +1,96 @@
+"""Each limit of a watch can be kept and broken."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Callable, Collection
+from typing import Any
+from unittest.mock import MagicMock
+
+import pytest
+
+from holdfast.base.errors import Broken, Unknown
+from holdfast.base.explanation import Explanation
+from holdfast.checks.watch import judging
+from holdfast.checks.watch.change import ChangeIncident, ChangeResult, assert_deployment_complete
+from holdfast.scenario.traffic import Traffic
+from holdfast.scenario.world import World
+from holdfast.verdicts.attempts import Journal
+
+
+def watched(failing: Collection[int] = (), stalled: range = range(0), count: int = 1000, **result: Any) -> World:
+    """Return a world with ten requests a second, whose change began at request 200."""
+    events: list[dict[str, Any]] = [{"event": "begin", "at": 0.0, "rates": {"page": 10.0}}]
+    for seq in range(count):
+        start = seq / 10
+        end = (stalled.stop / 10 if seq in stalled else start) + 0.01
+        attempt = {"probe": "page", "seq": seq, "planned": start, "start": start}
+        events.append({"event": "intent", **attempt})
+        events.append({"event": "outcome", **attempt, "end": end, "outcome": "fail" if seq in failing else "ok"})
+    events += [{"event": "mark", "name": "before", "at": 20.0}, {"event": "end", "reason": "over"}]
+    journal = Journal()
+    journal.feed("".join(f"{json.dumps(event)}\n" for event in events).encode())
+
+    world = World(MagicMock(), "watch")
+    world.traffic = Traffic(MagicMock(journal=journal, marks=journal.marks), "", "page")
+    world.traffic.running_probes.final_journal = journal
+    world.incident = ChangeIncident(world, world.traffic, None)
+    world.incident.injection = MagicMock(before="before")
+    world.things.put(ChangeResult(1, 30.0, **result))
+    return world
+
+
+def verdict(check: Callable[..., None], *arguments: object) -> str:
+    try:
+        check(*arguments)
+    except Broken:
+        return "broken"
+    except Unknown:
+        return "inconclusive"
+    return "kept"
+
+
+@pytest.mark.parametrize(
+    ("traffic", "limit", "expected"),
+    [
+        ({}, 0, "kept"),
+        ({}, 0.01, "kept"),
+        ({"count": 250}, 0, "inconclusive"),
+        ({"failing": [300]}, 0, "broken"),
+        ({"failing": [300]}, 1, "kept"),
+        ({"stalled": range(300, 330)}, 0, "broken"),
+        ({"stalled": range(300, 330)}, 2, "broken"),
+        ({"failing": range(300, 350)}, 5, "inconclusive"),
+        ({"failing": range(300, 350)}, None, "kept"),
+        ({"failing": range(300, 400, 2)}, 5, "broken"),
+        ({"failing": [*range(300, 350), 999]}, 30, "inconclusive"),
+        ({"failing": range(300, 1000), "rotated_credentials": ["db/password"]}, 5, "inconclusive"),
+    ],
+)
+def test_downtime(traffic: dict[str, Any], limit: float | None, expected: str) -> None:
+    assert verdict(judging.assert_downtime, watched(**traffic), limit) == expected
+
+
+@pytest.mark.parametrize(
+    ("limit", "expected"), [("7", "broken"), ("8", "kept"), ("0.9%", "broken"), ("1%", "kept"), ("", "kept")]
+)
+def test_failed_requests(limit: str, expected: str) -> None:
+    assert verdict(judging.assert_failed_requests, watched(range(300, 308)), limit) == expected
+
+
+@pytest.mark.parametrize("limit", ["20", "5%"])
+def test_a_website_that_is_down_at_the_end_never_passes(limit: str) -> None:
+    assert verdict(judging.assert_failed_requests, watched(range(990, 1000)), limit) == "inconclusive"
+
+
+def test_latency() -> None:
+    assert verdict(judging.assert_latency, watched(), 0.5) == "kept"
+    assert verdict(judging.assert_latency, watched(stalled=range(300, 400)), 0.5) == "broken"
+
+
+def test_settling() -> None:
+    assert verdict(judging.require_settled, watched()) == "kept"
+    assert verdict(judging.require_settled, watched(unsettled=Explanation("stuck"))) == "inconclusive"
+    assert verdict(assert_deployment_complete, watched(), 60) == "kept"
+    assert verdict(assert_deployment_complete, watched(), 20) == "broken"
+    assert verdict(assert_deployment_complete, watched(was_seen=False), 60) == "inconclusive"
