@@ -3,7 +3,7 @@
 # A store adds its own permissions with `rbac()` in its profile section.
 #
 # Scopes in one namespace:
-#   system                        the namespace under test
+#   system                        each namespace under test; for groups with faults, another team's needs allow.faults_on
 #   web, quota, daemonsets        the same, if the profile has a website, a quota or a DaemonSet
 #   entrance                      the ingress controller's namespace
 #   own                           holdfast's namespace

@@ -196,3 +196,18 @@ def test_an_address_in_a_secret_is_reported_but_not_read() -> None:
     found = seen(documents({"name": "DATABASE_URL", **secret("shop", "url")}, more=[kept]))
     assert DB not in found.profile()
     assert any("the address in DATABASE_URL, which is in a Secret" in line for line in found.lines())
+
+
+@pytest.mark.parametrize(
+    ("setting", "is_elsewhere"),
+    [
+        ("DATABASE_URL=postgres://app@orders.data/shop", True),
+        ("DB_HOST=orders-0.orders.data.svc.cluster.local", True),
+        ("DB_HOST=nearby", True),
+        ("DB_HOST=orders.com", False),
+        ("MODULE=orders.data", False),
+    ],
+)
+def test_a_service_in_another_namespace_is_pointed_out(setting: str, is_elsewhere: bool) -> None:
+    found = seen(documents(setting, more=[alias("nearby", "orders.data.svc.cluster.local")]))
+    assert ("the Service orders in the namespace" in " ".join(" ".join(found.lines()).split())) == is_elsewhere

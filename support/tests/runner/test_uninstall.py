@@ -23,6 +23,7 @@ from holdfast.observer import agents, presence
 from holdfast.observer.install import MANAGED, NAMESPACE, USER_ANNOTATION_PREFIX
 from holdfast.profiles import Profile
 from holdfast.profiles.observer import ObserverSection
+from holdfast.profiles.workload import WorkloadSection
 from holdfast.runner import rbac
 from support.tests.fakes.nodes_fake import Nodes
 from support.tests.observer.test_installation import EARLIER_LOOK, GOOD, NEVER, OTHER, another_run, install, team
@@ -406,3 +407,16 @@ def test_no_table_is_dropped_under_a_harmless_run_of_an_earlier_release(
     monkeypatch.setattr(data, "find_any_store", lambda *_: pytest.fail("the store was asked"))
     stores = {"promises": ["redis"], "cluster": {"namespace": "shop"}, "redis": {"cache": {"statefulset": "cache"}}}
     assert "table and keys, if there are any, because a run of an" in run(api, Profile.model_validate(stores))[1]
+
+
+def test_in_another_teams_namespace_only_its_own_role_and_fault_are_removed(api: Nodes) -> None:
+    equipped(api, "data", "node-2")
+    proxy = WorkloadSection.model_validate({"deployment": "proxy", "namespace": "data"})
+    guest = equipped(api, "shop", "node-1").model_copy(update={"workloads": {"proxy": proxy}})
+    theirs = {name for name in ours(api) if "/data/" in name}
+    janitor.grant_guest_role(api.cluster(), "shop", "data", ())
+    lease(api, "dead", "shop", "data", silent=600)
+    fault(api, "dead", "data/proxy-0", ByItself("it is replaced"))
+    run(api, guest)
+    assert {name for name in ours(api) if "/data/" in name} == theirs != set()
+    assert not intents.read_all(api.cluster())
