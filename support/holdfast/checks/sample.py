@@ -132,16 +132,17 @@ def longest_pause(traffic: Traffic) -> float:
     Raise Unknown if the observer was interrupted, or fell behind its schedule too often.
     """
     journal = traffic.stop()
-    sent = [*journal.attempts(), *journal.throttled]
+    sent = [*journal.attempts(), *journal.throttled, *journal.set_aside]
     pauses = {}
     for name, rate in journal.planned_rates.items():
-        pauses[name] = measure_unobserved_time([attempt for attempt in sent if attempt.probe == name], 1 / rate)
+        of_probe = [attempt for attempt in sent if attempt.probe == name]
+        pauses[name] = measure_unobserved_time(of_probe, 1 / rate, journal.unobserved)
     late = [f"{name}: {pause}" for name, pause in pauses.items() if pause.invalidates_measurement]
     if journal.interrupted or late:
         raise Unknown(f"the observer itself was late or interrupted ({', '.join(late) or journal.end_reason})")
     if journal.throttled:  # a rate-limited request shows nothing about the service, so it counts as a pause
         pauses = {
-            name: measure_unobserved_time(journal.attempts(name), 1 / rate)
+            name: measure_unobserved_time(journal.attempts(name), 1 / rate, journal.unobserved)
             for name, rate in journal.planned_rates.items()
         }
     return max(pause.longest for pause in pauses.values())

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from math import inf
+from math import ceil, inf
 
 from holdfast.base.errors import Unknown
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
@@ -31,6 +31,7 @@ from holdfast.verdicts.own_load import (
     has_certain_failure,
     latency_at_lowest_rate,
 )
+from holdfast.verdicts.unobserved import UnobservedPeriod, require_observed
 from holdfast.verdicts.verdict import compute_service_statistics, describe_own_failures
 
 _MIN_REQUESTS_FOR_MEDIAN = 20
@@ -69,6 +70,8 @@ class RequestStatistics(AboutTraffic):
     unserved: Mapping[str, SuccessGap] = field(default_factory=dict)  # both bounds of `gap`, by endpoint
     # Counts the same requests again, for when writes have turned out to be lost.
     recount: Callable[[], RequestStatistics] | None = field(default=None, compare=False, repr=False)
+    unobserved: Sequence[UnobservedPeriod] = ()
+    missed: int = 0  # the requests that were due while nothing was measured
 
     @property
     def all_requests(self) -> RequestStatistics:
@@ -80,6 +83,16 @@ class RequestStatistics(AboutTraffic):
         """The error rate in percent, corrected for the periods in which the observer lowered its request rate."""
         unsent_failures, _ = self.unsent
         return 100 * (self.failed + unsent_failures) / max(1.0, self.requests + sum(self.unsent))
+
+    @property
+    def worst_case(self) -> RequestStatistics:
+        """The statistics if every request that was due while nothing was measured had failed or hung."""
+        if not self.missed:
+            return self
+        latencies = [*self.latencies, *[inf] * self.missed]
+        return replace(
+            self, requests=self.requests + self.missed, failed=self.failed + self.missed, latencies=latencies
+        )
 
     def latency_percentile(self, percent: float) -> float:
         """Return this percentile of the successes' latency. Raise Unknown if it was not measured."""
@@ -247,6 +260,12 @@ def statistics_of(
     journal = traffic.run.journal
     load_failures = find_self_inflicted_failures(journal, since)  # these came and went with the observer's rate
     slow_phases = [phase for phase in journal.slow_phases if phase.start >= since]
+    unobserved = [period for period in journal.unobserved if period.end > since]
+
+    def count_missed(selected: Sequence[Attempt]) -> int:
+        probes = {attempt.probe for attempt in selected}
+        rate = sum(journal.planned_rates.get(probe, 0.0) for probe in probes)
+        return sum(ceil(period.seconds * rate) for period in unobserved)
 
     def count(selected: Sequence[Attempt], min_requests: int) -> RequestStatistics:
         until = max((attempt.start for attempt in selected), default=since)
@@ -261,6 +280,8 @@ def statistics_of(
             pause=pause,
             latencies=totals.latencies,
             unsent=(totals.failed_unsent, totals.served_unsent),
+            unobserved=unobserved,
+            missed=count_missed(selected),
         )
 
     def count_with_load_effects(selected: Sequence[Attempt], min_requests: int) -> RequestStatistics:
@@ -312,7 +333,25 @@ def has_error_rate_at_most(percent: float) -> ComplaintMatcher[RequestStatistics
             problems = [f"{counted.failed} of {counted.requests} requests failed{share}: {errors}", *problems]
         return [*counted.causes, *problems] if problems else []
 
-    return _matcher_with_evidence(f"at most {percent:g} % of the requests failed", _check_each_group(complaints))
+    def is_safe(statistics: RequestStatistics) -> bool:
+        return statistics.worst_case.percent_failed <= percent
+
+    judge = _allowing_for_gaps(_check_each_group(complaints), is_safe)
+    return _matcher_with_evidence(f"at most {percent:g} % of the requests failed", judge)
+
+
+def _allowing_for_gaps(
+    judge: Callable[[RequestStatistics], list[str]], is_safe: Callable[[RequestStatistics], bool]
+) -> Callable[[RequestStatistics], list[str]]:
+    """Wrap `judge` so that a gap in the measurement turns a pass into Unknown, unless every group `is_safe` anyway."""
+
+    def complaints(statistics: RequestStatistics) -> list[str]:
+        problems = judge(statistics)
+        if statistics.unobserved and not problems and not all(map(is_safe, [statistics, *statistics.groups.values()])):
+            require_observed(statistics.unobserved)
+        return problems
+
+    return complaints
 
 
 def _matcher_with_evidence(
@@ -375,7 +414,11 @@ def were_served_within(share: float, seconds: float, group: str = SERVED) -> Com
         problems.append(f"{share:g} % of the requests took up to {took:.2f} s")
         return problems
 
-    return _matcher_with_evidence(f"{share:g} % within {seconds:g} s", _check_each_group(complaints, group))
+    def is_safe(statistics: RequestStatistics) -> bool:
+        return statistics.worst_case.latency_percentile(share) <= seconds
+
+    judge = _allowing_for_gaps(_check_each_group(complaints, group), is_safe)
+    return _matcher_with_evidence(f"{share:g} % within {seconds:g} s", judge)
 
 
 def has_no_gap_longer_than(seconds: float) -> ComplaintMatcher[RequestStatistics]:
@@ -396,6 +439,7 @@ def has_no_gap_longer_than(seconds: float) -> ComplaintMatcher[RequestStatistics
                 long_gaps[f"{prefix}no request succeeded for {format_downtime(gap.lower, gap.upper)}"] = gap
         if broken := [message for message, gap in long_gaps.items() if gap.lower - statistics.pause > seconds]:
             return [*broken, *statistics.causes]
+        require_observed(statistics.unobserved)
         raise Unknown(
             f"{'; '.join(long_gaps)}. That is too close to the limit of {seconds:g} s to tell, as no request was sent "
             f"for {statistics.pause:.2f} s: run it again, or raise the request rate"
@@ -407,6 +451,7 @@ def has_no_gap_longer_than(seconds: float) -> ComplaintMatcher[RequestStatistics
 def _require_enough_requests(statistics: RequestStatistics) -> None:
     unsent_failures, _ = statistics.unsent
     if statistics.requests + unsent_failures < statistics.needed:
+        require_observed(statistics.unobserved)
         raise Unknown(f"only {statistics.requests} of {statistics.needed} requests needed for a verdict were made")
 
 

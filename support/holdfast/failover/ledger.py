@@ -39,6 +39,7 @@ from holdfast.verdicts.checkers import EXACTLY_ONCE, run_checkers
 from holdfast.verdicts.history import Checker, History, ObservedAttempts, ReadBack, Reading
 from holdfast.verdicts.ledger import LedgerVerdict, StoredRow, client_of
 from holdfast.verdicts.overlap import OneWriter
+from holdfast.verdicts.unobserved import require_observed
 from holdfast.verdicts.verdict import MIN_SUCCESSES
 
 _REJOIN_LIMIT_S = 120.0  # a former primary is promised to be back within this time
@@ -296,6 +297,8 @@ def check_read_back(checkers: Sequence[Checker], incident: Incident, noun: str, 
     if checkers != EXACTLY_ONCE:  # the step's text does not say what else was checked
         attach_text("What was checked", "\n".join(str(verdict) for _, verdict in run_checkers(read, checkers)))
     complaints = keeps_what_was_confirmed(incident, noun, checkers).complaints(read)
+    if not complaints or incident.traffic.specification.consumers:  # what was consumed in a gap would seem lost
+        require_observed(incident.traffic.run.journal.unobserved)
     if not complaints:
         return Comparison(confirmed_data_phrase(noun), [])
 

@@ -27,7 +27,7 @@ from holdfast.journeys.records import (
 )
 from holdfast.journeys.removal import RecordRemoval, SentWrite
 from holdfast.journeys.script import Script
-from holdfast.observer.agent.journeys.performer import SEQ, ActionResult
+from holdfast.observer.agent.journeys.performer import SEQ, ActionResult, values_of_write
 from holdfast.observer.leftovers import LeftoverCounter
 from holdfast.observer.plan import MAX_PROBE_RUN_S, JourneyProbe, ProbePlan
 from holdfast.profiles.actions import Action
@@ -66,6 +66,7 @@ class JourneyTraffic(Traffic):
     allowed: int = 0  # the observer stops after this many attempts; 0 (no limit) if the journey writes nothing
     gone: set[str] = field(default_factory=set)  # the ledger names of the writes that a verdict has declared lost
     finished: Callable[[], Collection[str]] | None = None  # for background jobs: returns the {id} of each finished job
+    count_journeys: Callable[[], int] | None = None  # for a long run, whose journal is not read until its end
     _read_back_at: dict[tuple[int, str], float] = field(default_factory=dict)  # by write index and {id}
     _pagination_errors: dict[int, Unknown | None] = field(default_factory=dict)  # cached by write index
 
@@ -83,10 +84,14 @@ class JourneyTraffic(Traffic):
         assert self.probe is not None
         runs = self.running_probes.own_runs
         journalled = sum(run.journal.count_without(OUTSIDE) for run in runs)
+        if self.count_journeys:
+            journalled = self.count_journeys()
         if self.running_probes.stopped:
             return journalled + 1, journalled + 1  # with the trial
         elapsed = SYSTEM_CLOCK.now() - since
         so_far = max(journalled, int(self.probe.rate * elapsed)) + 1  # the journal is not read all the time
+        if self.count_journeys:
+            so_far, elapsed = journalled + 1, 0.0  # its deadline is renewed all the time
         remaining_s = _ORPHANED_S if self.customer.system.left_data.has_janitor else max(0.0, MAX_PROBE_RUN_S - elapsed)
         limit = len(self.trials) + self.allowed * len(runs) if self.allowed else inf
         return int(min(limit, so_far)), int(min(limit, so_far + self.probe.rate * remaining_s))
@@ -128,7 +133,7 @@ class JourneyTraffic(Traffic):
             for probe_name in run.journal.rates:
                 extra_facts_by_probe[probe_name] = run.private
         key = str(write_index)
-        for attempt in self.attempts(self.leading, *extra_facts_by_probe):
+        for attempt in [*self.attempts(self.leading, *extra_facts_by_probe), *self.run.journal.set_aside]:
             private_facts = extra_facts_by_probe.get(attempt.probe, self.run.private)
             if key in attempt.facts and private_facts:
                 yield attempt, private_facts.for_attempt(attempt).get(key, {})
@@ -197,6 +202,18 @@ class JourneyTraffic(Traffic):
             last_visible_at = self._read_back_at.get((write_index, record_id), -inf)
             ended_at = self.run.to_suite_time(attempt.end)
             yield SentWrite(write, started_at, last_visible_at, lost, hidden, ended_at=ended_at)
+
+    def unrecorded_writes(self, write_index: int) -> Iterator[SentWrite]:
+        """Yield the writes that a lost observer may have sent unseen. Their {id} follows from their number."""
+        assert self.probe is not None
+        journal, journey = self.run.journal, self.probe.journey
+        numbers = [attempt.seq for attempt in journal.set_aside if not attempt.finished]
+        for unrecorded in journal.unrecorded:
+            numbers.extend(unrecorded)
+        for seq in numbers:
+            values = values_of_write(journey["steps"], write_index, seq, journey["session"]["values"])
+            write = {"outcome": "info", "session": {"values": values}}
+            yield SentWrite(write, self.run.to_suite_time(journal.begin), may_be_hidden=True)
 
     def _write_extra_record(self, write_index: int) -> Session | None:
         """Run the journey once more. Return the session of the given write, or None if it was not confirmed."""
@@ -398,6 +415,7 @@ class _Cleanup:
                 )
         if self.traffic:
             sent.extend(self.traffic.sent_writes(write_index))
+            sent.extend(self.traffic.unrecorded_writes(write_index))
         return sent
 
 

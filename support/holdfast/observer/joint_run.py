@@ -8,7 +8,7 @@ from __future__ import annotations
 import contextlib
 import json
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 from math import inf
 from typing import Any
@@ -45,7 +45,16 @@ def add_host_probes(run: ProbeRun, host: HostAgent, plan: ProbePlan, network: Ho
         _MergedAgents(_JournalReader(run.agent), host_reader, host, network, run.clock),
         _WITHIN_S,
         private=run.private,
+        plan=run.plan,
     )
+
+
+def shift_times(event: JournalEvent, seconds: float) -> JournalEvent:
+    """Add `seconds` to every time in the event, and return it."""
+    for name in _TIME_FIELDS:
+        if event.get(name) is not None:
+            event[name] += seconds
+    return event
 
 
 @dataclass(slots=True)
@@ -63,12 +72,7 @@ class _JournalReader:
         """Fetch the named run's new events from this observer, with times converted to the in-cluster clock."""
         chunk = b"" if self.end else self.agent.lines(run, self.bytes_read, within)
         self.bytes_read += len(chunk)
-        lines: list[JournalEvent] = [json.loads(text) for text in chunk.splitlines()]
-        for line in lines:
-            for name in _TIME_FIELDS:
-                if line.get(name) is not None:
-                    line[name] += self.shift
-        return lines
+        return [shift_times(json.loads(text), self.shift) for text in chunk.splitlines()]
 
 
 class _MergedAgents:
@@ -99,6 +103,11 @@ class _MergedAgents:
         """Measure the offset between the in-cluster observer's clock and the local one."""
         return self._in_cluster.agent.clock()
 
+    def relay_through(self, start_relay: Callable[[AgentConnection], AgentConnection]) -> None:
+        """Put a relay in front of the in-cluster observer, and another in front of the local one."""
+        for reader in (self._in_cluster, self._on_host):
+            reader.agent = start_relay(reader.agent)
+
     def sources(self) -> list[tuple[AgentConnection, int]]:
         """Return the in-cluster and the local observer, each with how many bytes of its event log have been read."""
         return [(reader.agent, reader.bytes_read) for reader in (self._in_cluster, self._on_host)]
@@ -116,7 +125,7 @@ class _MergedAgents:
         if path.endswith("/mark"):
             self._network.watch()
         with self._tolerate_dead_host_agent():
-            self._host.call(method, path, host_body, within)
+            self._on_host.agent.call(method, path, host_body, within)
         return self._in_cluster.agent.call(method, path, body, within)
 
     def lines(self, run: str, start: int, within: float) -> bytes:

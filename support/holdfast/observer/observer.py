@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import json
 import math
 import secrets
@@ -27,7 +28,7 @@ from holdfast.observer.agent.failure import NetworkFailure
 from holdfast.observer.bundle import BundleRejected, bundle_for, requirements_of
 from holdfast.observer.clock import ClockReading, read_clock
 from holdfast.observer.install import INSTANCE, NAMESPACE, ROLE, NotInstalled
-from holdfast.observer.placement import CONTROL_PLANE
+from holdfast.observer.placement import CONTROL_PLANE, Placement, is_staying
 from holdfast.observer.plan import JourneyProbe, ProbePlan
 from holdfast.observer.private import FetchedFacts
 from holdfast.observer.run import ObserverError, ProbeRun
@@ -169,6 +170,34 @@ class Observer:
             raise ObserverError("no observer pod is ready on any node")
         return [self._client_for_pod(pods[node]) for node in self._sort_safest_first(pods)]
 
+    def existing_pods(self) -> set[str]:
+        """Return the names of the observer's pods that are not being deleted. Raises `ApiError`."""
+        pods = self._cluster.list("pods", NAMESPACE, labels=self._selector)
+        return {pod["metadata"]["name"] for pod in pods if "deletionTimestamp" not in pod["metadata"]}
+
+    def standby_for(self, current: AgentClient, *, is_urgent: bool = False) -> AgentClient | None:
+        """Return another agent that responds, on a node that is not being drained. Start one if there is none.
+
+        If it `is_urgent`, a drained node will do. Return None if no node can run one. Raises `ApiError`, or
+        `ObserverError`.
+        """
+        placement = Placement.from_cluster(self._cluster, ())
+        staying = {node["metadata"]["name"] for node in placement.nodes if is_staying(node)}
+        pods = self._ready_pods_by_node()
+        for node in sorted(self._sort_safest_first(pods), key=lambda name: name not in staying):
+            is_suitable = pods[node]["metadata"]["name"] != current.pod and (is_urgent or node in staying)
+            if is_suitable and self._fetch_agent_state(pods[node]):
+                return self._client_for_pod(pods[node])
+        if staying & pods.keys() - {current.node}:
+            raise ObserverError("no other observer pod responds")  # then a new one would not either
+        unsuitable = {current.node, *(placement.eligible_nodes - staying)}
+        for node in self._sort_safest_first(placement.choose_spare_nodes((), unsuitable)):
+            with contextlib.suppress(ObserverError):
+                agent = self._agent(node)
+                agent.call("GET", "clock", None, _PROXY_S)  # this uploads its code
+                return agent
+        return None
+
     def ask_http(
         self,
         url: str,
@@ -304,7 +333,7 @@ class Observer:
         if private:
             body["key"] = private.key
         agent.call("POST", "runs", body, _OVERHEAD_S)
-        return ProbeRun(name, agent, _OVERHEAD_S, private=private)
+        return ProbeRun(name, agent, _OVERHEAD_S, private=private, plan=body)
 
     def _ask(self, question: dict[str, Any], within: float, node: str | None) -> dict[str, Any]:
         """Run a query on this node's agent, or on any agent if `node` is None, and return its result."""
@@ -405,6 +434,11 @@ class AgentClient:
         self._auth_options = {"headers": headers} if headers else {}
         self.node = node
         self._cluster, self._pod, self._forwarded = cluster, pod, forwarded
+
+    @property
+    def pod(self) -> str:
+        """The name of the agent's pod."""
+        return self._pod
 
     def call(self, method: str, path: str, body: dict[str, Any] | None, within: float) -> dict[str, Any]:
         """Send a JSON request to the agent's API, and return the parsed response. Raises `ObserverError`."""

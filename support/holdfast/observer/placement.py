@@ -8,11 +8,13 @@ from dataclasses import dataclass
 from holdfast.kube import Json
 from holdfast.kube.client import Cluster
 from holdfast.kube.selectors import parse_selector, selects
-from holdfast.kube.workloads import has_blocking_taint, is_finished, is_ready
+from holdfast.kube.workloads import has_blocking_taint, is_finished, is_ready, is_schedulable
 from holdfast.profiles import Profile
 
 CONTROL_PLANE = "node-role.kubernetes.io/control-plane"
 _SPARE_NODES = 2  # one to observe from while a fault hits the profile's nodes, and one as a fallback
+# Node autoscalers set these taints instead of cordoning a node.
+_REMOVAL_TAINTS = {"ToBeDeletedByClusterAutoscaler", "karpenter.sh/disrupted", "karpenter.sh/disruption"}
 _VIRTUAL = {("type", "virtual-kubelet"), ("eks.amazonaws.com/compute-type", "fargate")}  # they run no DaemonSets
 
 
@@ -61,6 +63,17 @@ class Placement:
         free = self.eligible_nodes - self.profile_nodes - {*without}
         candidates = [node for node in self.nodes if _name(node) in free and is_ready(node)]
         return {_name(node) for node in sorted(candidates, key=rank)[:_SPARE_NODES]}
+
+
+def is_staying(node: Json) -> bool:
+    """Return whether a node is Ready, and shows no sign of being drained or deleted."""
+    taints = {taint["key"] for taint in node.get("spec", {}).get("taints") or []}
+    return is_schedulable(node) and taints.isdisjoint(_REMOVAL_TAINTS)
+
+
+def is_being_removed(cluster: Cluster, name: str) -> bool:
+    """Return whether the named node is being drained, is not Ready, or is gone. Raises `ApiError`."""
+    return not any(is_staying(node) for node in cluster.list("nodes", fields=f"metadata.name={name}"))
 
 
 def _nodes_of_pods(cluster: Cluster, profile: Profile) -> set[str]:

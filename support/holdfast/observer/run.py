@@ -17,7 +17,7 @@ from holdfast.verdicts.attempts import Attempt, Journal
 
 JOURNAL_POLL_S = 0.25  # the poll interval for a journal
 _FLUSH_S = 0.01  # the poll interval while a known line is being flushed
-_MAX_CHUNKS = 200  # of 1 MB each: more than any run can write
+_MAX_CHUNKS = 2000  # of 1 MB each: more than any run can write
 _LAST_CHUNK_BYTES = 250_000  # a shorter chunk has reached the end of the file
 _READ_S = 3.0  # per chunk; reads are repeated anyway, and a partitioned node must not block them
 
@@ -55,8 +55,11 @@ class ProbeRun:
         within: float,
         clock: Clock = SYSTEM_CLOCK,
         private: FetchedFacts | None = None,
+        plan: dict[str, Any] | None = None,
     ) -> None:
         self.name = name
+        self.plan = plan or {}  # the JSON that has started it
+        self._is_relayed = False
         self.private, self._has_unfetched_facts = private, False
         self.clock = agent.clock()
         self._agent, self._within, self._local_clock = agent, within, clock
@@ -71,6 +74,14 @@ class ProbeRun:
     def agent(self) -> AgentConnection:
         """The client for the observer that sends this run's requests."""
         return self._agent
+
+    def relay_through(self, start_relay: Callable[[AgentConnection], AgentConnection]) -> None:
+        """Put a relay in front of each of the run's observers, the one in the cluster first. See `observer/relay/`."""
+        if relay_merged := getattr(self._agent, "relay_through", None):
+            relay_merged(start_relay)
+        else:
+            self._agent = start_relay(self._agent)
+        self._is_relayed = True
 
     def sources(self) -> Sequence[tuple[AgentConnection, int]]:
         """Return each observer that sends this run's traffic, with how many bytes of its event log have been read.
@@ -143,7 +154,7 @@ class ProbeRun:
         self._journal.feed(chunk)
         self._has_unfetched_facts |= b'"facts"' in chunk
         # Fetch them at once, because the agent has little memory and loses them if it restarts.
-        if self.private and self._has_unfetched_facts:
+        if self.private and self._has_unfetched_facts and not self._is_relayed:
             self.private.fetch(self._within)
             self._has_unfetched_facts = False
         return len(chunk)

@@ -19,6 +19,7 @@ from typing import Any, Literal
 
 from holdfast.observer.agent.pace import MIN_THROTTLED_RATE
 from holdfast.observer.agent.result import Consumed
+from holdfast.verdicts.unobserved import UnobservedPeriod
 
 AttemptOutcome = Literal["ok", "fail", "info", "uncopied", "open"]
 
@@ -167,6 +168,23 @@ class Journal:
         self._attempts: dict[tuple[str, int], Attempt] = {}
         self._latest_time = 0.0
 
+        # Only a long run has these; see `holdfast.observer.relay`.
+        self.set_aside: list[Attempt] = []  # they prove nothing about the service, but may have written
+        self.unrecorded: list[range] = []  # the numbers of the attempts that lost observers may have made unseen
+        self._unobserved: dict[str, UnobservedPeriod] = {}
+
+    @property
+    def unobserved(self) -> list[UnobservedPeriod]:
+        """The periods in which nothing was measured, in order."""
+        return sorted(self._unobserved.values())
+
+    def is_unrecorded(self, probe: str, seq: int) -> bool:
+        """Return whether this attempt may have been made, although `attempts` does not have it."""
+        if (probe, seq) in self._attempts:
+            return False
+        was_set_aside = any((attempt.probe, attempt.seq) == (probe, seq) for attempt in self.set_aside)
+        return was_set_aside or any(seq in numbers for numbers in self.unrecorded)
+
     def attempts(self, probe: str = "") -> list[Attempt]:
         """Return the recorded requests in the order of their scheduled time. `probe` selects one traffic generator.
 
@@ -248,6 +266,7 @@ class Journal:
     def _apply_event(self, event: str, fields: dict[str, Any]) -> None:
         """Update the journal's state from one parsed line."""
         if event == "intent":
+            fields.pop("filler", None)
             self._latest_time = max(self._latest_time, fields["start"])
             self._attempts[fields["probe"], fields["seq"]] = Attempt(**fields, end=inf, outcome="open")
         elif event == "outcome":
@@ -278,6 +297,21 @@ class Journal:
             self.doubt = fields["reason"]
         elif event == "end":
             self.end_reason = fields["reason"]
+        else:
+            self._apply_long_run_event(event, fields)
+
+    def _apply_long_run_event(self, event: str, fields: dict[str, Any]) -> None:
+        """Update the record of what was not measured."""
+        if event == "set_aside":
+            if attempt := self._attempts.pop((fields["probe"], fields["seq"]), None):
+                self.set_aside.append(attempt)
+        elif event == "unrecorded":
+            self.unrecorded.append(range(fields["first_seq"], fields["first_seq"] + fields["count"]))
+        elif event == "unobserved":
+            name = fields.pop("name")
+            self._unobserved[name] = UnobservedPeriod(**fields)
+        elif event == "observed":
+            del self._unobserved[fields["name"]]
 
     def _finish_attempt(self, fields: dict[str, Any]) -> None:
         """Record the outcome of an attempt that was in flight."""
@@ -402,12 +436,14 @@ class UnobservedGap:
         return f"no requests were sent for {self.share:.1%} of the time (longest gap: {self.longest * 1000:.0f} ms)"
 
 
-def measure_unobserved_time(attempts: Sequence[Attempt], slot: float) -> UnobservedGap:
+def measure_unobserved_time(
+    attempts: Sequence[Attempt], slot: float, known_gaps: Sequence[UnobservedPeriod] = ()
+) -> UnobservedGap:
     """Measure the observer's blind spots: the share of time in which it sent no request, and the longest gap.
 
     `slot` is the planned time between two requests, in seconds. The part of a gap beyond 1.5 times that counts as
     unobserved. Lateness alone does not count, because equally late requests still cover the whole time. With fewer than
-    two requests, the share is 100 %.
+    two requests, the share is 100 %. The `known_gaps` are left out, because verdicts allow for them.
     """
     if len(attempts) < 2:
         return UnobservedGap()
@@ -417,6 +453,8 @@ def measure_unobserved_time(attempts: Sequence[Attempt], slot: float) -> Unobser
     excesses = []
     for earlier, later in pairwise(ordered):
         pause = later.start - earlier.start
+        for gap in known_gaps:
+            pause -= max(0.0, min(later.start, gap.end) - max(earlier.start, gap.start))
         planned_pause = max(slot, earlier.slot)
         pauses.append(pause)
         unplanned_pauses.append(pause - planned_pause + slot)

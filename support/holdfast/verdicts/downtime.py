@@ -18,13 +18,14 @@ A service can also come back and then keep failing now and then. `Relapses`, at 
 
 from __future__ import annotations
 
-from bisect import bisect_left
+from bisect import bisect_left, bisect_right
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 from itertools import pairwise
 from math import inf
 
 from holdfast.verdicts.attempts import Attempt, end_time, start_time
+from holdfast.verdicts.unobserved import UnobservedPeriod, longest_observed_part
 
 STABLE_RECOVERY_S = 5.0  # uninterrupted success after which a service counts as recovered
 
@@ -145,6 +146,23 @@ def downtime(
     )
 
 
+def allow_for_gaps(bounds: Downtime, unobserved: Sequence[UnobservedPeriod]) -> Downtime:
+    """Return bounds that hold whether the service was up or down while nothing was measured."""
+    if not unobserved:
+        return bounds
+    certain = [longest_observed_part(outage.first_failed, outage.last_failed, unobserved) for outage in bounds.outages]
+    possible = [(outage.last_good, outage.recovered_at) for outage in bounds.outages]
+    possible += [(period.start, period.end) for period in unobserved]
+    upper = bounds.upper
+    joined_start, joined_end = min(possible)
+    for start, end in sorted(possible):
+        if start - joined_end >= STABLE_RECOVERY_S:
+            joined_start = start
+        joined_end = max(joined_end, end)
+        upper = max(upper, joined_end - joined_start)
+    return replace(bounds, lower=min(bounds.lower, max(certain, default=0.0)), upper=upper)
+
+
 def recovery_time_since(attempts: Sequence[Attempt], moment: Moment, fault: float) -> Downtime:
     """Return a lower and an upper bound on how long after `moment` the service had stably recovered.
 
@@ -229,11 +247,16 @@ def _bound_outage(
     It counts as ended only if the traffic, which ran until `observed_until`, continued `hold` seconds past recovery.
     """
     first_start = failures[0].start
-    last_good = max((success.earliest_effect_at for success in successes if success.end <= first_start), default=-inf)
+    last_good = -inf
+    for index in reversed(range(bisect_right(successes, first_start, key=end_time))):
+        if successes[index].end < last_good:  # `successes` are sorted by end, so no earlier one can start later
+            break
+        last_good = max(last_good, successes[index].earliest_effect_at)
     first_failed = min(failure.end for failure in failures)
     last_failed = max(failure.earliest_effect_at for failure in failures)
     # Of the successes that started after the last failure, the first to be answered bounds the recovery.
-    recovered_at = min((success.end for success in successes if success.earliest_effect_at >= last_failed), default=inf)
+    later = successes[bisect_left(successes, last_failed, key=end_time) :]
+    recovered_at = next((success.end for success in later if success.earliest_effect_at >= last_failed), inf)
     if observed_until - recovered_at < hold:
         recovered_at = inf  # the observation ended too soon to show that the recovery lasts
     return Outage(last_good, first_failed, last_failed, recovered_at, len(failures))

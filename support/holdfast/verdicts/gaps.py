@@ -8,12 +8,13 @@ from __future__ import annotations
 
 from bisect import bisect_left
 from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from math import inf
 from statistics import median
 
 from holdfast.verdicts.attempts import Attempt, end_time, start_time
 from holdfast.verdicts.downtime import STABLE_RECOVERY_S
+from holdfast.verdicts.unobserved import UnobservedPeriod, longest_observed_part
 
 MIN_NOTICEABLE_S = 0.5  # a shorter wait is jitter, and a shorter outage beside the longest shows only in the error rate
 
@@ -29,10 +30,13 @@ class SuccessGap:
     failure_period: tuple[float, float] | None = None  # the period that `lower` measures; None if no request failed
 
 
-def find_success_gaps(attempts: Iterable[Attempt], since: float) -> list[SuccessGap]:
+def find_success_gaps(
+    attempts: Iterable[Attempt], since: float, unobserved: Sequence[UnobservedPeriod] = ()
+) -> list[SuccessGap]:
     """Return the gaps between consecutive successful requests, in order, from the time `since` on.
 
-    If requests failed after the last success, the last gap ends at infinity.
+    If requests failed after the last success, the last gap ends at infinity. An `unobserved` period counts towards
+    an upper bound, and never towards a lower one.
     """
     finished = sorted((attempt for attempt in attempts if attempt.finished), key=start_time)
     starts = [attempt.start for attempt in finished]
@@ -53,7 +57,19 @@ def find_success_gaps(attempts: Iterable[Attempt], since: float) -> list[Success
     after_last_success = finished[bisect_left(starts, gap_start) :]
     if after_last_success:
         result.append(_bound_gap(after_last_success, usual_latency, upper=inf, start=gap_start, end=inf))
-    return result
+    elif unobserved and unobserved[-1].end > gap_start:  # the measurement never resumed
+        end = unobserved[-1].end
+        result.append(SuccessGap(0.0, end - last_worked, gap_start, end))
+    return [_allowing_for(unobserved, gap) for gap in result] if unobserved else result
+
+
+def _allowing_for(unobserved: Sequence[UnobservedPeriod], gap: SuccessGap) -> SuccessGap:
+    """Return the gap with bounds that hold whatever happened while nothing was measured."""
+    for period in unobserved:
+        if period.start < gap.end and gap.start < period.end:
+            lower = longest_observed_part(*gap.failure_period, unobserved) if gap.failure_period else gap.lower
+            gap = replace(gap, lower=min(gap.lower, lower), upper=max(gap.upper, period.seconds))
+    return gap
 
 
 def _bound_gap(attempts: Sequence[Attempt], usual_latency: float, upper: float, start: float, end: float) -> SuccessGap:
@@ -90,6 +106,7 @@ class ServiceInterruption:
     end: float
     gaps: list[SuccessGap] = field(default_factory=list)
     probes: set[str] = field(default_factory=set)
+    unobserved: Sequence[UnobservedPeriod] = ()
 
     @property
     def failure_period(self) -> tuple[float, float] | None:
@@ -110,7 +127,7 @@ class ServiceInterruption:
         failing = self.failure_period
         if failing:
             first_failure, last_failure = failing
-            lower = max(lower, last_failure - first_failure)
+            lower = max(lower, longest_observed_part(first_failure, last_failure, self.unobserved))
             if upper < inf:
                 failing_gaps = [gap for gap in self.gaps if gap.failure_period]
                 last_success = min(gap.end - gap.upper for gap in failing_gaps)
@@ -129,7 +146,9 @@ class ServiceInterruption:
         return self.start < end and start < self.end
 
 
-def find_interruptions(gaps_by_probe: Mapping[str, Sequence[SuccessGap]]) -> list[ServiceInterruption]:
+def find_interruptions(
+    gaps_by_probe: Mapping[str, Sequence[SuccessGap]], unobserved: Sequence[UnobservedPeriod] = ()
+) -> list[ServiceInterruption]:
     """Merge the periods of failed or hanging requests at one endpoint into service interruptions, in time order.
 
     `gaps_by_probe` has the periods that each traffic generator saw. Periods less than 5 s apart are merged.
@@ -140,7 +159,7 @@ def find_interruptions(gaps_by_probe: Mapping[str, Sequence[SuccessGap]]) -> lis
     interruptions: list[ServiceInterruption] = []
     for probe, gap in sorted(troubled, key=lambda entry: entry[1].start):
         if not interruptions or gap.start - interruptions[-1].end >= STABLE_RECOVERY_S:
-            interruptions.append(ServiceInterruption(gap.start, gap.end))
+            interruptions.append(ServiceInterruption(gap.start, gap.end, unobserved=unobserved))
         current = interruptions[-1]
         current.end = max(current.end, gap.end)
         current.gaps.append(gap)

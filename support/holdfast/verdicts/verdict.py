@@ -24,12 +24,14 @@ from holdfast.verdicts.downtime import (
     Downtime,
     Moment,
     Relapses,
+    allow_for_gaps,
     downtime,
     find_relapses,
     longest_gap,
     recovery_time_since,
 )
 from holdfast.verdicts.own_load import OVERLOAD_REMEDY, find_self_inflicted_failures
+from holdfast.verdicts.unobserved import UnobservedPeriod, describe_unobserved
 
 VerdictKind = Literal["kept", "broken", "inconclusive", "unknown", "invalid"]
 
@@ -79,6 +81,7 @@ class MeasurementEvidence:
     errors_before_fault: Sequence[str] = ()  # the errors of the attempts that failed before the fault
     relapses: Relapses = field(default_factory=Relapses)
     slowed: bool = False  # whether the observer ended below its planned rate
+    unobserved: Sequence[UnobservedPeriod] = ()
 
 
 @dataclass(frozen=True, slots=True)
@@ -127,10 +130,14 @@ def measure(
         until: Requests that started at this time or later are ignored.
         since: If given, measure the time from this later moment to the recovery instead.
     """
+    unobserved = [period for period in journal.unobserved if period.end > fault and period.start < until]
 
     def bounds_of(sample: Sequence[Attempt]) -> Downtime:
         uncorrected = recovery_time_since(sample, since, fault) if since else downtime(sample, fault, patience=patience)
-        return find_relapses(sample, fault, since).extend_downtime(uncorrected, since)
+        extended = find_relapses(sample, fault, since).extend_downtime(uncorrected, since)
+        if since and unobserved:  # the last failure may lie at the end of the last gap
+            return replace(extended, upper=max(extended.upper, unobserved[-1].end - since.earliest))
+        return allow_for_gaps(extended, unobserved)
 
     attempts = [attempt for attempt in journal.attempts(probe) if journal.warm_up_ended_at <= attempt.start < until]
     bounds = bounds_of(attempts)
@@ -152,6 +159,7 @@ def measure(
         errors_before_fault=errors_before(attempts, fault),
         relapses=probe_relapses,
         slowed=bool(attempts and attempts[-1].slot),
+        unobserved=unobserved,
     )
 
     self_inflicted = {
@@ -179,6 +187,8 @@ def judge(bounds: Downtime, limit: float, evidence: MeasurementEvidence, needed:
             counts = f"{evidence.relapses.failed} of {evidence.relapses.total_attempts}"
             return Verdict("broken", f"requests keep failing: {counts} failed after the first recovery; {summary}")
         return Verdict("broken", summary)
+    if evidence.unobserved and bounds.upper > limit:
+        return Verdict("inconclusive", f"{summary}: {describe_unobserved(evidence.unobserved)}")
     if not bounds.recovered:
         return Verdict("inconclusive", f"down for {bounds}: the traffic must run longer to show a lasting recovery")
     if bounds.upper > limit:

@@ -25,6 +25,7 @@ from holdfast.verdicts.attempts import Attempt
 from holdfast.verdicts.checkers import EXACTLY_ONCE, run_checkers
 from holdfast.verdicts.history import ReadBack
 from holdfast.verdicts.ledger import LedgerVerdict, compare_writes, format_write_id
+from holdfast.verdicts.unobserved import require_observed
 from holdfast.verdicts.verdict import MIN_SUCCESSES
 
 _PROMISED = "every acknowledged write there once, and nothing else"
@@ -176,6 +177,8 @@ def assert_every_write_once(world: World) -> None:
         attach_caveat(f"Nothing was lost, but the last confirmed writes were shown only after {reader.waited:.0f} s.")
     attach_writes([ledger])
     attach_text("What was read back", str(ledger))
+    if journal:
+        require_observed(journal.unobserved)
 
 
 def _incident_or_change(world: World) -> Incident | _FaultWithoutIncident:

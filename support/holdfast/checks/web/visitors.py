@@ -15,7 +15,7 @@ from holdfast.checks.web.pages import BROWSER_HEADERS, open_page, page_problem
 from holdfast.checks.web.site import SiteInstallation
 from holdfast.journeys import repeated
 from holdfast.journeys.customer import describe_website
-from holdfast.observer.plan import MAX_PROBE_RUN_S, HttpProbe, ProbePlan
+from holdfast.observer.plan import MAX_PROBE_RUN_S, HttpProbe, ProbePlan, Spec
 from holdfast.scenario.traffic import THROUGH, Traffic
 from holdfast.scenario.traffic.spec import TrafficSpec
 
@@ -66,6 +66,14 @@ def _page_probe(system: SiteInstallation, name: str, rate: float, base: str = ""
         raise Unknown(f"the website does not serve before any fault is injected: {details}")
     url, headers = (base or system.website.base) + page.path, {"Host": site.host, **BROWSER_HEADERS}
     return HttpProbe(name, rate, [url], headers, expect_status=[site.status], expect_words=site.contains)
+
+
+def filler_probe(system: SiteInstallation) -> Spec | None:
+    """Return the page request that a long run sends between its journeys, or None if the page is not served."""
+    try:
+        return _page_probe(system, PAGE_PROBE, 1.0).spec()
+    except Unknown:
+        return None
 
 
 def _other_backend_probes(system: SiteInstallation, page: HttpProbe) -> dict[str, HttpProbe]:

@@ -15,6 +15,7 @@ from .reverting import GIVE_UP_AFTER_S, Reverter, latest_first_key
 
 # A run is dead after this long without a Lease renewal. A live one on a busy host has taken 18 s.
 LEASE_TIMEOUT_S = 30.0
+_RECONNECT_S = 15.0  # after an outage of the API server, a live run gets this long to renew its Lease
 NODE_STATUS_DELAY_S = 20.0  # until Kubernetes marks a lost node NotReady: its grace period of 16 s, plus a margin
 OBSERVER_PORT = 8088
 TOKEN_HEADER = "x-holdfast-token"  # noqa: S105 (as the observer reads it)
@@ -39,11 +40,17 @@ class Janitor:
     # By Lease name: its resourceVersion, and when that first appeared.
     _lease_versions: dict[str, tuple[str, float]] = field(default_factory=dict)
     _notified: set[tuple[str, str]] = field(default_factory=set)  # a dead run, and the uid of a notified observer
+    _polled_at: float = 0.0  # when the API server last responded
 
     def poll(self) -> None:
         """Revert the faults that are due, and clean up after dead runs. Raise OSError if the API server is down."""
-        intents, server_time = self.api.list(self._collection_path("configmaps"), _INTENT)
-        lease_ages = self._read_lease_ages()
+        try:
+            intents, server_time = self.api.list(self._collection_path("configmaps"), _INTENT)
+            lease_ages = self._read_lease_ages()
+        except REQUEST_ERRORS:
+            self._allow_time_to_renew()
+            raise
+        self._polled_at = self.now()
         for intent in sorted(intents, key=lambda record: latest_first_key(record["metadata"]["name"])):
             run = _run_of(intent)
             seconds_left = _seconds_left(intent, server_time)
@@ -76,6 +83,13 @@ class Janitor:
                 self._log_leftovers(run)
                 self.api.delete(f"{self._leases_path()}/{name}")
                 self.log(f"{name}: not renewed for {lease_age:.0f} s and nothing left to revert, Lease deleted")
+
+    def _allow_time_to_renew(self) -> None:
+        """Keep the runs that were alive when the API server went down from counting as dead when it is back."""
+        oldest = self.now() - LEASE_TIMEOUT_S + _RECONNECT_S
+        for name, (version, since) in self._lease_versions.items():
+            if self._polled_at - since < LEASE_TIMEOUT_S - _RECONNECT_S:
+                self._lease_versions[name] = (version, max(since, oldest))
 
     @property
     def _reverter(self) -> Reverter:

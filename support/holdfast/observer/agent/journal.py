@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import os
 import threading
 import time
 from pathlib import Path
@@ -18,8 +19,9 @@ class JournalFile:
     """Appends the events of one run to a file, in order. Readers use byte offsets, so nothing stays in memory."""
 
     def __init__(self, path: Path) -> None:
+        self._path = path
         self._file = path.open("ab")
-        self._lines: SimpleQueue[bytes | None] = SimpleQueue()
+        self._lines: SimpleQueue[bytes | int | None] = SimpleQueue()  # a line, an offset to discard up to, or the end
         self._writer = threading.Thread(target=self._write_all, name="journal", daemon=True)
         self._writer.start()
 
@@ -27,6 +29,10 @@ class JournalFile:
         """Queue one event, to be written as a line of JSON."""
         rounded = {name: _round_if_float(value) for name, value in fields.items()}
         self._lines.put(json.dumps({"event": event, **rounded}, separators=(",", ":")).encode() + b"\n")
+
+    def discard_before(self, offset: int) -> None:
+        """Free the disk space of the lines before this byte offset. Later lines keep their offsets."""
+        self._lines.put(offset)
 
     def close(self) -> None:
         """Make the writer thread close the file after the queued lines, without waiting for it."""
@@ -38,12 +44,30 @@ class JournalFile:
 
     def _write_all(self) -> None:
         """Write queued lines to the file until `close` is called. This runs in the writer thread."""
-        with self._file:
+        try:
             while (line := self._lines.get()) is not None:
-                self._file.write(line)
+                if isinstance(line, int):
+                    self._replace_with_tail(line)
+                else:
+                    self._file.write(line)
                 if self._lines.empty():
                     self._file.flush()
                     time.sleep(_BATCH_S)
+        finally:
+            self._file.close()
+
+    def _replace_with_tail(self, offset: int) -> None:
+        """Replace the file with a sparse one, in which everything before `offset` is a hole."""
+        offset = min(offset, self._file.tell())
+        self._file.close()
+        sparse = self._path.with_suffix(".tail")
+        with self._path.open("rb") as old, sparse.open("wb") as new:
+            new.truncate(offset)
+            old.seek(offset)
+            new.seek(offset)
+            new.write(old.read())
+        sparse.replace(self._path)
+        self._file = self._path.open("ab")
 
 
 def read_lines(path: Path, start: int) -> bytes:
@@ -56,7 +80,9 @@ def read_lines(path: Path, start: int) -> bytes:
 
 def has_ended(path: Path) -> bool:
     """Return whether the journal file has the event that ends a run."""
-    return b'"event":"end"' in path.read_bytes()[-_CHUNK_BYTES:]
+    with path.open("rb") as file:
+        file.seek(max(0, file.seek(0, os.SEEK_END) - _CHUNK_BYTES))
+        return b'"event":"end"' in file.read()
 
 
 def _round_if_float(value: Any) -> Any:

@@ -11,6 +11,7 @@ from math import inf
 from pathlib import Path
 from typing import Any
 
+from . import store_modules
 from .backoff import Backoff
 from .brake import TICK_S, Brake
 from .connection_errors import exhausted_setting
@@ -18,12 +19,16 @@ from .journal import JournalFile, has_ended, read_lines
 from .pace import FEWEST_CONNECTIONS_FOR_EXTRAS, MAX_JITTER, MIN_THROTTLED_RATE, RateController, jittered_interval
 from .private import BUFFER_FULL_MESSAGE, PrivateFacts
 from .probe_process import probe_or_subprocess
-from .probes import Probe
+from .probes import HttpProbe, Probe
 from .ramp import Ramp
 from .result import Result
+from .write_budget import WriteBudget
 
 _VALID_NAME = re.compile(r"^[a-z0-9-]{1,60}$")  # of runs, ledgers and probes: part of file names and of stored notes
 _LONGEST_RUN_S = 1800.0  # a forgotten run must not load the system for a night
+_UNREAD_S = 900.0  # a prolonged run ends if nobody has read its journal for this long
+_LONGEST_PROLONGED_S = 24 * 3600.0
+RESTART_MESSAGE = "the observer was restarted"
 _KEPT_RUNS_S = 6 * 3600.0  # seconds that the lines of an old run are kept
 _KEPT_BYTES = 200 * 2**20  # of old runs; the volume must also hold the new ones, of up to 100 MiB each
 _GRACE_S = 2.0  # seconds after the deadline of the last attempt until a run counts as ended
@@ -64,7 +69,11 @@ class AgentRun:
         self._ramp = _ramp_for(plan, self._planned_rates)
         self._connections: float = plan.get("connections") or inf
         self._ends_at, self._latest_end = inf, now() + float(plan.get("longest_s", 0.0))
-        self._sequences = {probe.name: itertools.count() for probe in self._probes}
+        self._sequences = {probe.name: itertools.count(plan.get("first_seq", 0)) for probe in self._probes}
+        self._data_kept_until = now() + min(_longest_run_s(spec.get("kind", "")) for spec in plan["probes"])
+        self._is_prolonged = False
+        self._budget: WriteBudget | None = None
+        self._filler: Probe | None = None
         self._stop = asyncio.Event()
         self._unguarded = list(plan.get("unguarded", ()))
         self._polling_s = _polling_seconds(plan)
@@ -111,12 +120,35 @@ class AgentRun:
             self._ramp.finish()
 
     def extend_deadline(self) -> None:
-        """Postpone the automatic end of a run with a low request rate, which needs longer to collect enough samples.
+        """Postpone the automatic end of a prolonged run, or of a slow one that needs longer for its samples.
 
         This is called whenever holdfast reads the results, which shows that it is still waiting for them.
         """
-        if now() < self._ends_at and (self._ramp.factor < 1 or min(self._planned_rates.values()) < MIN_THROTTLED_RATE):
+        if self._is_prolonged:
+            self._ends_at = min(now() + _UNREAD_S, self._latest_end)
+        elif now() < self._ends_at and (
+            self._ramp.factor < 1 or min(self._planned_rates.values()) < MIN_THROTTLED_RATE
+        ):
             self._ends_at = max(self._ends_at, min(now() + self._seconds, self._latest_end))
+
+    def prolong(self, until: float | None) -> float:
+        """Continue for as long as the journal is read, and return the latest time at which the run will end.
+
+        That is `until`, or by default when the first test data may expire.
+        """
+        self._is_prolonged = True
+        self._latest_end = self._data_kept_until if until is None else float(until)
+        self.extend_deadline()
+        return self._latest_end
+
+    def limit_writes(self, filler: Mapping[str, Any] | None, total: int) -> None:
+        """Make `total` journeys last, by sending the HTTP request `filler` in place of most. None ends that."""
+        self._filler = HttpProbe(filler) if filler else None
+        self._budget = self._budget or WriteBudget(total)
+
+    def discard_lines(self, before: int) -> None:
+        """Free the disk space of the journal up to this byte offset, of which holdfast has a copy."""
+        self._journal.discard_before(before)
 
     def stop(self) -> None:
         """Start no more attempts. Those in flight finish normally."""
@@ -303,6 +335,11 @@ class AgentRun:
         The outcome is also used to adjust the request rate. `planned` is the time for which the request was scheduled.
         `extra` marks an optional request beyond the planned rate.
         """
+        slots = 1
+        if self._budget and self._filler and not extra:
+            slots = self._budget.take_slot(planned, self._attempts_left)
+            if not slots:
+                return await self._fill_slot(self._filler, self._budget, probe.name, seq, planned)
         self._attempts_left -= 1
         if self._attempts_left < 0:
             self.stop()
@@ -312,6 +349,8 @@ class AgentRun:
             pacing: dict[str, Any] = {"extra": "dense" if self._pace.dense else "hurried"}
         else:
             pacing = self._slowdown_fields(probe)
+        if slots > 1:
+            pacing["weight"] = slots * pacing.get("weight", 1.0)
         self._journal.write("intent", **identity, planned=planned, start=now(), **pacing, **probe.intent(seq))
         if not extra:
             self._brake.record_start(probe.name, seq, now())
@@ -342,6 +381,8 @@ class AgentRun:
         self._journal.write("outcome", **identity, **line)
         self._brake.record_end(probe.name, seq, "" if served else str(line.get("error", "no answer")), now())
         self._backoff.record_end(probe.name, seq, now(), served=served)
+        if self._budget:
+            self._set_aside(probe.name, self._budget.record_journey(seq, now() - planned, served=served))
         if served:
             self._pace.record_response((probe.name, extra), planned, now())
         else:
@@ -351,6 +392,29 @@ class AgentRun:
                 counts = {"failed": 1, "of": 1, "well_at_first": False, "ever_served": False}
                 self._journal.write("braked", at=now(), probe=probe.name, error=line["error"], **counts)
         return served
+
+    async def _fill_slot(self, filler: Probe, budget: WriteBudget, name: str, seq: int, planned: float) -> bool:
+        """Request a page in place of a journey of the named probe, and return whether that succeeded.
+
+        It is logged as a dense attempt, which shows an outage but stays out of error rates and latencies.
+        """
+        identity = {"probe": name, "seq": seq}
+        slot = 1 / self._rates()[name] if self._pace.steady_factor < 1 else 0.0
+        self._journal.write("intent", **identity, planned=planned, start=now(), extra="dense", filler=True, slot=slot)
+        result = await filler.attempt(seq)
+        served = result.outcome == "ok"
+        if result.status == _TOO_MANY_REQUESTS:
+            self._pace.record_throttling(planned, now())
+            self._journal.write("throttled", **identity, rates=self._rates())
+        else:
+            self._journal.write("outcome", **identity, end=now(), **result.line())
+            self._set_aside(name, [seq] if result.unreadable else budget.record_filler(seq, served=served))
+        return served
+
+    def _set_aside(self, probe: str, numbers: Sequence[int]) -> None:
+        """Log that these attempts prove nothing."""
+        for seq in numbers:
+            self._journal.write("set_aside", probe=probe, seq=seq)
 
     def _slowdown_fields(self, probe: Probe) -> dict[str, Any]:
         """Return the fields to log with a request that is sent at a reduced rate, or `{}` at the full rate.
@@ -378,7 +442,7 @@ class AgentRuns:
         for path in folder.glob("*.ndjson"):
             if not has_ended(path):
                 journal = JournalFile(path)
-                journal.write("end", at=now(), reason="the observer was restarted")
+                journal.write("end", at=now(), reason=RESTART_MESSAGE)
                 journal.close()
                 journal.wait_flushed(_FLUSH_TIMEOUT_S)
 
@@ -479,6 +543,16 @@ def _validate_plan(probes: Sequence[Probe], seconds: float) -> None:
         raise ValueError(f"a plan needs probes with unique names of lower-case letters, digits and hyphens: {names}")
     if not 0 < seconds <= _LONGEST_RUN_S:
         raise ValueError(f"a probe run must last more than 0 and at most {_LONGEST_RUN_S:g} s, not {seconds:g} s")
+
+
+def _longest_run_s(kind: str) -> float:
+    """Return for how long a probe of this kind may be prolonged.
+
+    A store's test data may expire, which would look like a loss. So its module must state the limit as `LONGEST_RUN_S`.
+    """
+    if "." not in kind:
+        return _LONGEST_PROLONGED_S
+    return float(store_modules.module_attribute(kind, "LONGEST_RUN_S") or _UNREAD_S)
 
 
 def _polling_seconds(plan: Mapping[str, Any]) -> dict[str, float]:

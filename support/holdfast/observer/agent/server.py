@@ -23,6 +23,7 @@ class AgentServer(AuthenticatedServer):
     - GET /clock returns the time, and in `unusable` the import errors of store modules.
     - POST /ask runs a query. GET /ask?id=... repeats a recent response without running the query again.
     - POST /runs starts a probe run. POST /runs/{id}/mark, /pace, /brake, /keep-rate and /stop control it.
+    - POST /runs/{id}/prolong, /budget and /discard let it last for hours with little test data and disk space.
     - GET /runs/{id}/lines reads its journal.
     - POST /stop ends the probe runs of a holdfast run that has died, and removes their test data.
     """
@@ -106,6 +107,15 @@ class AgentServer(AuthenticatedServer):
             return json_response(200, {"now": now()})
         if (method, action) == ("POST", "keep-rate"):
             self._runs.get(name).keep_rate()
+            return json_response(200, {"now": now()})
+        if (method, action) == ("POST", "prolong"):
+            return json_response(200, {"until": self._runs.get(name).prolong(parse_json_object(body).get("until"))})
+        if (method, action) == ("POST", "budget"):
+            arguments = parse_json_object(body)
+            self._runs.get(name).limit_writes(arguments["filler"], int(arguments["total"]))
+            return json_response(200, {"now": now()})
+        if (method, action) == ("POST", "discard"):
+            self._runs.get(name).discard_lines(int(parse_json_object(body)["before"]))
             return json_response(200, {"now": now()})
         if (method, action) == ("POST", "stop"):
             self._runs.get(name).stop()

@@ -2,15 +2,16 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Sequence
-from dataclasses import replace
+from bisect import bisect_left, bisect_right
+from collections.abc import Collection, Iterable, Mapping, Sequence
+from dataclasses import dataclass, replace
 from math import inf
 
 from holdfast.report.outages import PublishedOutage, attach_observed
 from holdfast.report.timeline.model import DowntimeSpan
 from holdfast.scenario.traffic import Traffic, Writers
 from holdfast.scenario.traffic.results import ReportedOutages
-from holdfast.verdicts.attempts import Attempt
+from holdfast.verdicts.attempts import Attempt, Journal, start_time
 from holdfast.verdicts.downtime import format_downtime
 from holdfast.verdicts.gaps import (
     MIN_NOTICEABLE_S,
@@ -22,6 +23,18 @@ from holdfast.verdicts.gaps import (
 )
 
 _Period = tuple[float, float]  # start and end
+
+
+@dataclass(frozen=True, slots=True)
+class _ProbeResults:
+    """A probe's final attempts, prepared once, because a long run can have hundreds of outages to describe."""
+
+    attempts: Sequence[Attempt]  # by start
+    failure_count: int  # since the fault
+
+    def started_between(self, start: float, end: float) -> Sequence[Attempt]:
+        first = bisect_left(self.attempts, start, key=start_time)
+        return self.attempts[first : bisect_right(self.attempts, end, key=start_time)]
 
 
 def publish(traffic: Traffic, *, fault_injected: bool) -> None:
@@ -89,7 +102,8 @@ def longest_gaps(traffic: Traffic, since: float, without: Collection[tuple[str, 
     longest_by_probe = {}
     for probe in traffic.judged_probes:
         attempts = _final_attempts(traffic, probe, since)
-        probe_gaps = find_success_gaps((attempt for attempt in attempts if (probe, attempt.seq) not in without), since)
+        counted = (attempt for attempt in attempts if (probe, attempt.seq) not in without)
+        probe_gaps = find_success_gaps(counted, since, _final_journal(traffic).unobserved)
         if probe_gaps:
             longest_by_probe[probe] = longest_success_gap(probe_gaps)
 
@@ -127,44 +141,54 @@ def _endpoint_outages(
 ) -> list[PublishedOutage]:
     """Return the outages of the endpoint that these probes use, except those that a step has reported."""
     gaps_by_probe = {}
+    results = {}
+    unobserved = _final_journal(traffic).unobserved
     for probe in probes:
-        probe_gaps = find_success_gaps(_final_attempts(traffic, probe, since), since)
+        attempts = sorted(_final_attempts(traffic, probe, since), key=start_time)
+        results[probe] = _ProbeResults(attempts, count_failures_since(attempts, since))
+        probe_gaps = find_success_gaps(attempts, since, unobserved)
         if probe_gaps:
             gaps_by_probe[probe] = probe_gaps
-    interruptions = find_interruptions(gaps_by_probe)
+    interruptions = find_interruptions(gaps_by_probe, unobserved)
 
     outages = []
     listed = list(reported)
     if traffic.step_results.gap_limit_s is not None:  # a step has judged each probe's longest gap
         for probe, probe_gaps in gaps_by_probe.items():
             worst = longest_success_gap(probe_gaps)
-            outages.append(_describe_judged_gap(traffic, probe, worst, interruptions, since))
+            outages.append(_describe_judged_gap(traffic, probe, results[probe], worst, interruptions, since))
             listed.append((worst.start, worst.end))
             if worst.upper == inf:  # its row already says that the last gap is not over
                 listed.append((probe_gaps[-1].start, inf))
     elif not reported:
         if interruptions:
             main = max(interruptions, key=lambda interruption: (interruption.bounds.lower, interruption.bounds.upper))
-            outages.append(_describe_interruption(traffic, main, probes, since))
+            outages.append(_describe_interruption(traffic, main, results, since))
             listed.append((main.start, main.end))
         for probe, probe_gaps in gaps_by_probe.items():
             if not any(probe in interruption.probes for interruption in interruptions):
-                outages.append(_describe_gap(traffic, [probe], longest_success_gap(probe_gaps), since))
+                outages.append(_describe_gap(traffic, {probe: results[probe]}, longest_success_gap(probe_gaps), since))
 
     for interruption in interruptions:
         if interruption.is_noticeable and not any(interruption.overlaps(*period) for period in listed):
-            outages.append(_describe_interruption(traffic, interruption, probes, since, secondary=True))
+            outages.append(_describe_interruption(traffic, interruption, results, since, secondary=True))
     return outages
 
 
 def _describe_judged_gap(
-    traffic: Traffic, probe: str, gap: SuccessGap, interruptions: Sequence[ServiceInterruption], since: float
+    traffic: Traffic,
+    probe: str,
+    results: _ProbeResults,
+    gap: SuccessGap,
+    interruptions: Sequence[ServiceInterruption],
+    since: float,
 ) -> PublishedOutage:
     """Build the report entry for a probe's longest time without a success, with the limit that a step set for it.
 
     If that gap is part of a longer, intermittent outage, include the length of that outage.
     """
-    outage = replace(_describe_gap(traffic, [probe], gap, since), promised=traffic.step_results.gap_limit_s)
+    outage = _describe_gap(traffic, {probe: results}, gap, since)
+    outage = replace(outage, promised=traffic.step_results.gap_limit_s)
     for interruption in interruptions:
         contains_gap = probe in interruption.probes and interruption.overlaps(gap.start, gap.end)
         if contains_gap and interruption.bounds.lower >= gap.lower + MIN_NOTICEABLE_S:
@@ -173,30 +197,35 @@ def _describe_judged_gap(
 
 
 def _describe_interruption(
-    traffic: Traffic, interruption: ServiceInterruption, probes: Sequence[str], since: float, *, secondary: bool = False
+    traffic: Traffic,
+    interruption: ServiceInterruption,
+    probes: Mapping[str, _ProbeResults],
+    since: float,
+    *,
+    secondary: bool = False,
 ) -> PublishedOutage:
     """Describe an outage of the endpoint that these probes use."""
-    affected = [probe for probe in probes if probe in interruption.probes]
+    affected = {probe: results for probe, results in probes.items() if probe in interruption.probes}
     outage = _describe_gap(traffic, affected, interruption.bounds, since, secondary=secondary)
     successes = 0
     if interruption.failure_period:
         start, end = interruption.failure_period
-        for probe in affected:
-            attempts = _final_attempts(traffic, probe, since)
+        for results in affected.values():
+            attempts = results.started_between(start, end)
             successes += sum(attempt.ok and start < attempt.start and attempt.end < end for attempt in attempts)
     return replace(outage, successes_between=successes)
 
 
 def _describe_gap(
-    traffic: Traffic, probes: Sequence[str], gap: SuccessGap, since: float, *, secondary: bool = False
+    traffic: Traffic, probes: Mapping[str, _ProbeResults], gap: SuccessGap, since: float, *, secondary: bool = False
 ) -> PublishedOutage:
     """Build the report entry for a period without successes. A `secondary` one is not the longest outage."""
-    attempts: list[Attempt] = []
-    for probe in probes:
-        attempts.extend(_final_attempts(traffic, probe, since))
-    since_fault = [attempt for attempt in attempts if attempt.start >= since]
-    in_gap = [attempt for attempt in since_fault if gap.start <= attempt.start <= gap.end]
-    failure_count = count_failures_since(attempts, since)
+    since_fault: list[Attempt] = []
+    in_gap: list[Attempt] = []
+    for results in probes.values():
+        since_fault.extend(results.started_between(since, inf))
+        in_gap.extend(results.started_between(max(since, gap.start), gap.end))
+    failure_count = sum(results.failure_count for results in probes.values())
 
     streak_starts = []
     if not secondary:
@@ -219,12 +248,16 @@ def _describe_gap(
     )
 
 
+def _final_journal(traffic: Traffic) -> Journal:
+    return traffic.running_probes.final_journal or traffic.stop()
+
+
 def _final_attempts(traffic: Traffic, probe: str, since: float) -> list[Attempt]:
     """Return a probe's attempts as its clients experienced them, with lost writes as failures.
 
     A lost write that was confirmed before the fault at `since` is not part of the outage, so it stays a success.
     """
-    journal = traffic.running_probes.final_journal or traffic.stop()
+    journal = _final_journal(traffic)
     attempts = []
     for recorded in journal.attempts(probe):
         if recorded.start >= journal.warm_up_ended_at:

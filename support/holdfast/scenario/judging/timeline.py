@@ -12,6 +12,7 @@ from holdfast.report.timeline.model import DowntimeSpan, FaultTimeline, RequestB
 from holdfast.scenario.injection.injector import InjectedFault
 from holdfast.scenario.traffic import Traffic
 from holdfast.verdicts.attempts import Attempt, end_time
+from holdfast.verdicts.unobserved import describe_unobserved
 
 _MAX_BUCKETS = 160  # two pixels each on a phone
 _MAX_SLOWED_BUCKET_S = 0.5  # a short phase at a lower rate must not blur the whole timeline
@@ -59,7 +60,11 @@ def build_timeline(
         shown = _without_long_baseline(traffic, attempts, -offset) if has_baseline else attempts
         lanes += _lanes(traffic, shown, offset)
         events += _shifted([*_takeovers(traffic, attempts), *results.timeline_events], offset)
-        for span in dict.fromkeys(results.judged_downtimes):
+        spans = list(dict.fromkeys(results.judged_downtimes))
+        for gap in traffic.run.journal.unobserved:
+            spans.append(DowntimeSpan(f"Not measured: {gap.seconds:.1f} s", gap.start, gap.end))
+            events += _shifted([TimelineEvent(gap.start, "other", "gap", describe_unobserved([gap]))], offset)
+        for span in spans:
             downtimes.append(replace(span, start=round(span.start + offset, 3), end=round(span.end + offset, 3)))
         latency_limit_s = results.response_limit_s or latency_limit_s
         notes += _notes(traffic)

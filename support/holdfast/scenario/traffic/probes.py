@@ -162,7 +162,7 @@ class Probes:
     def without_unrecorded(self, rows: Iterable[StoredRow]) -> list[StoredRow]:
         """Return the stored rows, without those that an observer wrote after holdfast lost contact with it."""
         if not self.abandoned:
-            return list(rows)
+            return [row for row in rows if not self.main_run.journal.is_unrecorded(row.client, row.seq)]
         last_seq: dict[str, int] = {}
         for attempt in self.main_run.journal.attempts():
             last_seq[attempt.probe] = max(attempt.seq, last_seq.get(attempt.probe, attempt.seq))

@@ -245,4 +245,5 @@ def _create_probe(spec: Mapping[str, Any]) -> LedgerProbe:
     return Consumer(spec) if "group" in spec else Producer(spec)
 
 
+LONGEST_RUN_S = 12 * 3600.0  # the test topic keeps its records for a day
 PROBE = _create_probe

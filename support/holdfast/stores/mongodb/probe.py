@@ -123,4 +123,5 @@ def classify_insert_reply(reply: Json, member: str) -> Result:
     return Result("ok", answered_by=member, timeline=f"{term:08X}" if term else "")
 
 
+LONGEST_RUN_S = 24 * 3600.0  # its documents never expire
 PROBE = MongoProbe

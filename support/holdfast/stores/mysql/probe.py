@@ -71,4 +71,5 @@ class MysqlWriter(BlockingProbe[MysqlConnection]):
         return sock
 
 
+LONGEST_RUN_S = 24 * 3600.0  # its rows never expire
 PROBE = MysqlWriter

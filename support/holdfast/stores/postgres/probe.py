@@ -154,4 +154,5 @@ def _first_line(error: BaseException) -> str:
     return str(error).strip().split("\n", 1)[0]
 
 
+LONGEST_RUN_S = 24 * 3600.0  # its rows never expire
 PROBE = DirectProbe

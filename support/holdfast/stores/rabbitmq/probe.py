@@ -12,6 +12,7 @@ from typing import Any
 from holdfast.plugin.probe import Consumed, LedgerProbe, Result, describe_network_error
 from holdfast.stores.rabbitmq.queries import AmqpConnection
 
+LONGEST_RUN_S = 1500.0  # a policy may drop messages after half an hour
 _CONNECT_TIMEOUT_S = 3.0
 _CONFIRM_TIMEOUT_S = 3.0
 _RECONNECT_INTERVAL_S = 0.2  # a connection costs a server far more than a message

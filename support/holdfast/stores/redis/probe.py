@@ -224,4 +224,5 @@ async def look_up_master(
     raise OSError(f"{error_prefix}: {'; '.join(errors)}")
 
 
+LONGEST_RUN_S = KEY_TTL_S - 300.0  # the first key must still be there when it is read back
 PROBE = CacheProbe

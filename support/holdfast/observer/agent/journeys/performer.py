@@ -6,6 +6,7 @@ A session is a customer's `values`, `cookies` and persistent `headers`. A step i
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import copy
 import time
 import uuid
@@ -228,6 +229,18 @@ def _names_kept_by(steps: Iterable[Step]) -> set[str]:
     for step in steps:
         names.update(step["keep"])
     return names
+
+
+def values_of_write(steps: Sequence[Step], write: int, seq: int, known: Mapping[str, Any]) -> dict[str, Any]:
+    """Return the values, such as {id}, with which attempt `seq` sends a write, as far as no response decides them."""
+    assigned: dict[str, Any] = {}
+    values = ChainMap(assigned, dict(known))
+    for step in steps:
+        with contextlib.suppress(templates.NoValue):
+            _assign_step_values(step, values, f"{seq:06d}")
+        if write in step["confirms"]:
+            break
+    return assigned
 
 
 def _assign_step_values(step: Step, values: ChainMap[str, Any], seq: str) -> None:
