@@ -141,6 +141,26 @@ requirements:
   evidence: every pod of the system in one zone is cut off; skipped where there is only one zone
   limit: 60 s
   harm: disruptive
+- id: WB-119
+  capability: Not interrupted
+  title: One pod that is starved of CPU does not slow down all customers.
+  source: general
+  priority: P1
+  evidence: >-
+    a process in the container's cgroup uses up its CPU limit, as the kernel's throttling counters show; in every 10 s,
+    at least half of the other pods' share of the requests must stay fast; only on request, and only with a CPU limit
+  limit: 500 ms longer than usual; healthy 60 s afterwards
+  harm: disruptive
+- id: WB-120
+  capability: Not interrupted
+  title: A pod that runs out of memory is replaced without an outage.
+  source: general
+  priority: P1
+  evidence: >-
+    a process in the container's cgroup fills its memory limit until the OOM killer has ended the container, as the
+    kernel's counter and the pod's status show; requests run as in WB-103; only on request, and only with a memory limit
+  limit: healthy in 120 s; no gap over 3 s; 5 % failed at most
+  harm: disruptive
 
 # ------------------------------------------------------------------ Kept
 - id: WB-107

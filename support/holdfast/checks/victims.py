@@ -14,7 +14,7 @@ from holdfast.checks.autoscaler.autoscaler import autoscaled_workload
 from holdfast.checks.autoscaler.manual_scaling import WrongSize
 from holdfast.checks.full_recovery import WEBSITE, PodsLostAtOnce
 from holdfast.checks.web.reach.proof import pods_with_traffic
-from holdfast.checks.workloads import hung_pod, replacement, rollout
+from holdfast.checks.workloads import hung_pod, pressure, replacement, rollout
 from holdfast.faults import means
 from holdfast.faults.means import Means
 from holdfast.profiles.stores import CACHE, DATABASE
@@ -64,18 +64,23 @@ def _one_pod_victim(
 ) -> Victim:
     """Define the fault target that steps call "an instance of the <name>".
 
-    A kill or a restart hits one pod of each of the `workloads`. A crash, a freeze or a network fault hits one pod of
-    the `backend`.
+    A kill or a restart hits one pod of each of the `workloads`. Any other fault hits one pod of the `backend`.
     """
     hang = Hit(means.FREEZE, Whom.ONE, backend, hung_pod.FREEZE_S)
+    out_of_memory = Hit(means.EXHAUST, Whom.ONE, backend, pressure.MAX_FILLING_S)
     one_off_faults = {
         KILLED_WITHOUT_WARNING: _fault_action(means.KILL, Whom.ONE, workloads),
         SHUT_DOWN: _fault_action(means.DELETE, Whom.ONE, workloads),
         RESTARTED: _fault_action(means.DELETE, Whom.ONE, workloads),
         CRASHES: _fault_action(means.CRASH, Whom.ONE, backend),
         "hangs": stored_action(hang_pod, hang).hitting(hang),
+        "runs out of memory": run(pressure.exhaust_memory, out_of_memory).hitting(out_of_memory),
     }
-    timed_faults = {**extra_timed_faults, _SILENT: _fault_action(means.FREEZE, Whom.ONE, backend)}
+    timed_faults = {
+        **extra_timed_faults,
+        _SILENT: _fault_action(means.FREEZE, Whom.ONE, backend),
+        "is starved of CPU": _fault_action(means.STARVE, Whom.ONE, backend),
+    }
     network_fault = _fault_action(means.DROP, Whom.ONE, backend)
     return Victim(
         f"an instance of the {name}",
@@ -195,6 +200,7 @@ _INJECTIONS: Mapping[Means, Callable[..., None]] = {
     means.CRASH: crash_pod,
     means.FREEZE: freeze_pods,
     means.FILL: fill_volume,
+    means.STARVE: pressure.starve_pod,
     means.DROP: disturb_pods,
 }
 _RESIZED = Hit(means.RESIZE, Whom.WORKLOAD, lambda system: [autoscaled_workload(system.profile)])

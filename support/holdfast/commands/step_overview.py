@@ -23,7 +23,7 @@ _OWN_TOPIC = "Your own steps"
 _TOPICS = {
     "Journeys: the actions in your profile": ("journey",),
     "Pages": ("page",),
-    "Traffic": ("traffic", "session"),
+    "Traffic": ("traffic", "session", "pressure"),
     "Faults": ("failure", "provider"),
     "Downtime, recovery and data loss": ("outcome", "recovery"),
     "Deployments and maintenance": ("release",),

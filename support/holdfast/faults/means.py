@@ -50,6 +50,10 @@ FREEZE = Means("exec (SIGSTOP), or node agent if allowed", ("processes-frozen", 
 FREEZE_PROCESS = Means("exec (SIGSTOP)", ("processes-frozen",))  # the container's other processes keep running
 FREEZE_MANAGER = Means("exec (SIGSTOP, failover manager)", ("processes-frozen",))
 
+# CPU and memory
+STARVE = Means("node agent (uses up the CPU limit)", ("cpu-starved",), NODE_AGENT)
+EXHAUST = Means("node agent (fills the memory limit)", ("memory-exhausted",), NODE_AGENT)
+
 # Disks and data
 FILL = Means("node agent (fills the volume)", ("volume-full",), NODE_AGENT, otherwise="exec (fills the volume)")
 WRITE = Means("exec (rows in holdfast's table)", ("database-diverged",))

@@ -22,6 +22,8 @@ _OF_WEBSITE: Mapping[tuple[Means, Whom], PromiseIds] = {
     (means.CRASH, Whom.ONE): ("WB-103",),
     (means.RELEASE, Whom.WORKLOAD): ("WB-104",),
     (means.FREEZE, Whom.ONE): ("WB-105",),
+    (means.STARVE, Whom.ONE): ("WB-119",),
+    (means.EXHAUST, Whom.ONE): ("WB-120",),
     (means.POWER, Whom.NODE_OF_WEBSITE): ("WB-106",),
     (means.DROP, Whom.NODE_OF_WEBSITE): ("WB-106",),
     (means.EVICT, Whom.TWO): ("WB-108",),

@@ -55,6 +55,7 @@ STEPS = {
     "customers_are_back": (Role.DOWNTIME, CUSTOMERS),
     "customers_are_served_throughout": (Role.DOWNTIME, CUSTOMERS),
     "customers_are_back_after": (Role.DOWNTIME, CUSTOMERS),
+    "other_customers_are_not_slowed": (Role.DOWNTIME, CUSTOMERS),
     "store_accepts_data_again": (Role.DOWNTIME, _ITS_STORE),
     "messages_are_accepted_again": (Role.DOWNTIME, _ITS_STORE),
     "downtime_is_within": (Role.DOWNTIME, EVERY_STREAM),

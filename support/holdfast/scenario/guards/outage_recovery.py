@@ -20,9 +20,9 @@ from holdfast.scenario.platform.workloads import Pod, WorkloadReader
 # Kinds of fault. A member that leaves gracefully does not cost the others their quorum.
 _GRACEFUL = {*means.EVICT.kinds, *means.DRAIN.kinds, *means.SCALE_DOWN.kinds, *means.RELEASE.kinds}
 _DELETING = {*_GRACEFUL, *means.DELETE.kinds, *means.KILL.kinds}
-_STOPPING = {*_DELETING, *means.CRASH.kinds, *means.POWER.kinds}
+_STOPPING = {*_DELETING, *means.CRASH.kinds, *means.EXHAUST.kinds, *means.POWER.kinds}
 # The servers keep running, unless a liveness probe restarts them or their group expels them.
-_SUSPENDING = {*means.FREEZE.kinds, *means.CUT_NODE.kinds}
+_SUSPENDING = {*means.FREEZE.kinds, *means.STARVE.kinds, *means.CUT_NODE.kinds}
 
 _OPT_IN = "if an operator or a script recovers it, set `recovered_by` in the store's entry of the profile"
 

@@ -16,8 +16,8 @@ from holdfast.scenario.world import World
 
 DELETING = (means.KILL, means.DELETE, means.SCALE_DOWN)
 _NETWORK_CUTS = (means.DROP, means.PARTITION, means.CUT_NODE)
-_MAKES_UNRESPONSIVE = (means.FREEZE, means.FREEZE_MANAGER, means.DELAY, *_NETWORK_CUTS)
-_TERMINATING = (means.CRASH, *DELETING)
+_MAKES_UNRESPONSIVE = (means.FREEZE, means.FREEZE_MANAGER, means.STARVE, means.DELAY, *_NETWORK_CUTS)
+_TERMINATING = (means.CRASH, means.EXHAUST, *DELETING)
 _GUARDED_ON_PRIMARY = (*_TERMINATING, *_MAKES_UNRESPONSIVE, means.FILL, means.POWER, means.DRAIN, means.SWITCHOVER)
 _PRIMARY_TARGETS = (Whom.PRIMARY, Whom.SUCCESSOR, Whom.NODE_OF_PRIMARY, Whom.NODE_OF_MEMBER)
 
@@ -71,8 +71,10 @@ def _blocking_application_findings(world: World, findings: Mapping[str, Sequence
 def _replaces_pod(world: World, hit: Hit, name: str) -> bool:
     """Return whether the planned fault replaces a pod of the workload `name`.
 
-    A load spike counts, because an autoscaler may remove any pod afterwards.
+    A load spike counts, because an autoscaler may remove any pod afterwards. So does pressure under an autoscaler.
     """
+    if hit.means in (means.STARVE, means.EXHAUST):
+        return bool(world.installation.profile.entry(name).autoscaler)
     if hit.means is means.LOAD:
         return True
     if hit.whom is Whom.NODE and not any(name in site.workloads for site in world.installation.profile.web.values()):
@@ -82,8 +84,8 @@ def _replaces_pod(world: World, hit: Hit, name: str) -> bool:
 
 def _restarts_container(world: World, hit: Hit, name: str) -> bool:
     """Return whether the planned fault restarts a container, by a crash or by failing its liveness probe."""
-    if hit.means is not means.FREEZE:
-        return hit.means is means.CRASH
+    if hit.means not in (means.FREEZE, means.STARVE):
+        return hit.means in (means.CRASH, means.EXHAUST)
     for pod in world.installation.parts.pod_objects(name):
         if any(fails_liveness_probe(container, hit.seconds) for container in pod["spec"]["containers"]):
             return True

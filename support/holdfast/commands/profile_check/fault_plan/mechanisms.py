@@ -6,6 +6,7 @@ from collections.abc import Callable, Mapping, Sequence
 from functools import cached_property
 
 from holdfast.base.errors import Refusal, Skipped, Unknown
+from holdfast.checks.workloads.pressure import RESOURCE_BY_MEANS, require_limits
 from holdfast.clients.sql import SqlError
 from holdfast.commands.profile_check.fault_plan.admission import Admission
 from holdfast.commands.profile_check.fault_plan.outages import predict_skip
@@ -114,6 +115,8 @@ class Mechanisms:
             return self._provider_mechanism(hit.entries[0])
         if hit.means is means.SWITCHOVER:
             return _switchover_mechanism(self._system.profile.entry(name))
+        if hit.means in RESOURCE_BY_MEANS:
+            return self._pressure_mechanism(hit, name)
         if hit.means not in _POD_DEPENDENT or not name:
             return hit.means.mechanism
         if (hit.means, name) not in self._cache:
@@ -121,6 +124,19 @@ class Mechanisms:
         if (mechanism := self._cache[hit.means, name]).startswith(_SKIPPED) and not hit.entries[1:]:
             self.denied.setdefault(hit, mechanism.removeprefix(_SKIPPED))
         return mechanism
+
+    def _pressure_mechanism(self, hit: Hit, name: str) -> str:
+        """Return the mechanism label for CPU or memory pressure, or "skipped: " if the container has no limit."""
+        resource = RESOURCE_BY_MEANS[hit.means]
+        try:
+            require_limits(self._system.the(Workload, name), resource)
+        except Skipped as reason:
+            self.denied.setdefault(hit, str(reason))
+            return f"{_SKIPPED}no {resource} limit"
+        except _EXPECTED_ERRORS:  # a run finds it out
+            pass
+        self.caveats["CPU or memory pressure is skipped if the node has less free than the container's limit."] = None
+        return hit.means.mechanism
 
     def _provider_mechanism(self, name: str) -> str:
         """Return the mechanism label for a failover by the store's provider, or "skipped: " and the reason."""

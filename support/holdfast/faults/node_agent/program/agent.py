@@ -114,7 +114,8 @@ def run(plan: Mapping[str, Any]) -> None:
     After a container restart, only remove what the kernel has left: a netem qdisc, or an nftables table before Linux
     5.12.
     """
-    from holdfast.faults.node_agent.program import calls, container, kernel, network  # here: `ask` must start quickly
+    # Imported here, because `ask` must start quickly.
+    from holdfast.faults.node_agent.program import calls, container, kernel, network, pressure
 
     kinds: Mapping[str, Callable[[str, Mapping[str, Any]], Effect]] = {
         "drop": network.PacketDropEffect,
@@ -122,6 +123,8 @@ def run(plan: Mapping[str, Any]) -> None:
         "dependency": calls.DependencyEffect,
         "freeze": container.ContainerFreeze,
         "fill": container.VolumeFill,
+        "starve": pressure.CpuStarvation,
+        "exhaust": pressure.MemoryExhaustion,
     }
     address = _HOME / "socket"
     effects: dict[str, Effect] = {}

@@ -10,12 +10,14 @@ from holdfast.kube import Json
 # Values of `Fault.kind`, by their effect on a pod. A kind that is not listed counts as one that ends a process but
 # keeps its pod. Gentle faults leave the pod alone, and silencing ones keep it from responding.
 GENTLE = {LOAD_FAULT_KIND, "copy-restored", "calls-disturbed", "database-switchover", "cache-master-move"}
-FREEZING = {"processes-frozen", "containers-frozen", "clients-held"}
+FREEZING = {"processes-frozen", "containers-frozen", "clients-held", "cpu-starved"}
 SILENCING = {*FREEZING, "packets-dropped", "packets-delayed", "parts-cut-off", "machine-cut-off"}
 EVICTING = {"pod-deleted", "pods-deleted", "pods-evicted", "node-drained", "instances-stopped", "released"}
 DELETING = {*EVICTING, "pods-killed"}
 # Kubernetes evicts the pods of a node that stays unreachable.
 REPLACING = {*DELETING, "size-set", "machine-power-off", "machine-cut-off", "cluster-power-off"}
+# An autoscaler may answer these with more pods, and remove any pod afterwards.
+PRESSURE = {"cpu-starved", "memory-exhausted"}
 
 
 def fails_liveness_probe(container: Json, silent_s: float) -> bool:

@@ -97,4 +97,4 @@ spec:
             failureThreshold: 2
           resources:
             requests: {cpu: 30m, memory: 96Mi}
-            limits: {memory: 256Mi}
+            limits: {cpu: 1, memory: 256Mi}   # one Python process hardly uses more than one core

@@ -108,3 +108,39 @@
   named_cause: "strategy Recreate"
   origin: general
   steps: [{patch: {kind: deployment, name: notes, body: {spec: {strategy: {type: Recreate, rollingUpdate: null}}}}}]
+- id: WB-S-190
+  kind: live
+  change: "Deployment notes with a single replica, which every customer needs"
+  must_fail: [WB-119]
+  named_cause: "there is only one replica"
+  origin: default of helm create
+  profile: support/holdfast_examples/setups/notes/profile-alone.yaml
+  steps: [{scale: {namespace: notes, name: notes, size: 1}}]
+- id: WB-S-200
+  kind: live
+  change: "Deployment notes: a server that takes 15 s to start has no probes, and only minReadySeconds protects a rollout"
+  must_fail: [WB-120]
+  named_cause: "has no readiness probe"
+  origin: default of Kubernetes
+  steps:
+    - patch:
+        kind: deployment
+        name: notes
+        type: strategic
+        body:
+          spec:
+            minReadySeconds: 25
+            strategy: {rollingUpdate: {maxSurge: 2}}
+            template:
+              spec:
+                containers:
+                  - name: notes
+                    args:
+                      - python3
+                      - -c
+                      - "import time; time.sleep(15); from pyramid.scripts.pserve import main; main()"
+                      - /etc/notes/kinto.ini
+                    startupProbe: null
+                    livenessProbe: null
+                    readinessProbe: null
+  restart: [Deployment/notes]
