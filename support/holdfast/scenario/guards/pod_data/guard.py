@@ -16,7 +16,7 @@ from holdfast.kube import Json, NotFound
 from holdfast.kube.errors import Forbidden
 from holdfast.kube.workloads import mounts_only_ephemeral
 from holdfast.report.caveats import attach_caveat
-from holdfast.scenario.guards.pod_data.effects import GENTLE, REPLACING, may_restart
+from holdfast.scenario.guards.pod_data.effects import GENTLE, PRESSURE, REPLACING, may_restart
 from holdfast.scenario.guards.pod_data.evidence import POD_VOLUMES, Application, PodDataAssessor, Storage, storage_of
 from holdfast.scenario.platform.workloads import Workload, WorkloadReader, read_pod
 from holdfast.scenario.world import World
@@ -69,7 +69,7 @@ def erased_from_application(
         return []
     bodies = WorkloadReader(world.installation.cluster, profile).pod_objects(name)
     hit = [pod for pod in bodies if pod["metadata"]["name"] in pods or pod["spec"].get("nodeName") in nodes]
-    if hit and fault.kind in REPLACING:
+    if hit and (fault.kind in REPLACING or (fault.kind in PRESSURE and entry.autoscaler)):
         return data_at_risk(world, name)
     for pod in hit:
         if any(may_restart(fault, pod, container["name"]) for container in pod["spec"].get("containers", [])):
