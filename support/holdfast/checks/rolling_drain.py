@@ -12,6 +12,7 @@ from holdfast.base.expect import expect
 from holdfast.base.explanation import Detail, Explanation
 from holdfast.checks import budgets, maintenance
 from holdfast.checks.failure_domains import LostFailureDomain
+from holdfast.checks.watch.endurance import keep_measuring
 from holdfast.checks.web.causes import causes_of_errors
 from holdfast.checks.workloads.fault_window import FaultWindow, measure_window
 from holdfast.checks.workloads.replacement import start_counting_requests
@@ -134,7 +135,8 @@ def drain_in_turn(world: World) -> RollingDrain:
             if node not in nodes_to_drain(system):  # an autoscaler has removed its pods meanwhile
                 continue
             try:
-                results.append(_drain_and_recover(RollingDrain(world, traffic, None, results=results), node))
+                with keep_measuring(world):  # the drains may outlast the traffic's usual lifetime
+                    results.append(_drain_and_recover(RollingDrain(world, traffic, None, results=results), node))
             except Broken as error:
                 raise _stopped_at(node, nodes[index + 1 :], error) from error
     finally:

@@ -60,7 +60,14 @@ def secret(name: str, key: str) -> Json:
     return {"valueFrom": {"secretKeyRef": {"name": name, "key": key}}}
 
 
-SAFE = {"ttl": 20, "loop_wait": 2, "retry_timeout": 8, "synchronous_mode": True, "postgresql": {"parameters": {}}}
+SAFE = {
+    "ttl": 20,
+    "loop_wait": 2,
+    "retry_timeout": 8,
+    "synchronous_mode": True,
+    "failsafe_mode": True,
+    "postgresql": {"parameters": {}},
+}
 
 
 def under_patroni(**settings: Any) -> FakeApi:

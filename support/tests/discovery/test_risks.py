@@ -68,6 +68,7 @@ RISKY = {
     "asynchronous copies": (made.under_patroni(synchronous_mode=False), "PG-104"),
     "confirmed too early": (made.under_patroni(postgresql={"parameters": {"synchronous_commit": "local"}}), "PG-104"),
     "paused manager": (made.under_patroni(pause=True), "PG-102, PG-103, PG-106"),
+    "no failsafe": (made.under_patroni(failsafe_mode=False), "PG-118"),
     "long lease": (made.under_patroni(ttl=80), "PG-103, PG-108"),
     "one member": (spoilt(made.under_patroni(), alone("statefulsets", "orders-db")), "PG-103, PG-108"),
     "no volume": (
