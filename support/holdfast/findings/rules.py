@@ -54,7 +54,10 @@ SINGLE_REPLICA = Rule(
     "single-replica",
     summary="a workload has one pod",
     fix="Set `replicas` to 2 or more, also in the profile.",
-    explains=("WB-102", "WB-103", "WB-105", "WB-106", "WB-113", "WB-114", "WB-117", "PG-103", "PG-108", "RD-103"),
+    explains=(
+        *("WB-102", "WB-103", "WB-105", "WB-106", "WB-113", "WB-114", "WB-117", "WB-119", "WB-120"),
+        *("PG-103", "PG-108", "RD-103"),
+    ),
     fix_adds_pods=True,
 )
 SINGLE_PROXY = Rule(
@@ -139,7 +142,7 @@ NO_READINESS_PROBE = Rule(
     "no-readiness-probe",
     summary="pods get requests before they can respond",
     fix="Give the container a `readinessProbe` that checks the server itself.",
-    explains=("WB-105",),
+    explains=("WB-105", "WB-120"),
     hidden_by_single_replica=True,
     chart_values={
         "valkey": {"readinessProbe": {"enabled": True}},

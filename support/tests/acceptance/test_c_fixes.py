@@ -31,6 +31,8 @@ CASES = [
     ("WB-S-19", ["--tags", "@WB-105"], ["slow-readiness-probe", "no-restart-after-hang"]),
     ("WB-S-20", ["--name", "new version of the website is released"], ["rollout-gap"]),
     ("WB-S-08.notes", ["--tags", "@WB-113"], ["single-replica"]),
+    ("WB-S-190", ["--tags", "@WB-119"], ["single-replica"]),
+    ("WB-S-200", ["--tags", "@WB-120"], ["no-readiness-probe"]),
     ("PG-S-01", ["--tags", "@PG-101"], ["postgres-writes-reach-replicas"]),
     ("patroni", ["--tags", "@PG-104 and @smoke"], ["postgres-async-replicas"]),
     ("patroni", ["--tags", "@PG-118"], ["patroni-no-failsafe"]),

@@ -372,7 +372,9 @@ phrases:
       <is> [gracefully] shut down [gracefully] | shuts down [gracefully]
       <is> (gracefully terminated/stopped | terminated/stopped gracefully)
       <goes down> | <is> terminated
+    runs out of memory: run~ out of memory | <is> (oom-killed/oomkilled | oom killed)
     crashes?: run~ out of memory | <is> (oom-killed/oomkilled | oom killed)
+    is starved of CPU <for>: (<is> starved of/for cpu | run~ out of cpu) <for>
     is shut down?: <is> stopped/evicted/removed/replaced | stops
     is restarted?: "[<is>] reboot~/bounce~"
     is restarted: "[<is> | has] [gracefully] restart~ [gracefully]"
