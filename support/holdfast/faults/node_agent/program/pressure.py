@@ -21,7 +21,8 @@ _CPU_SAMPLE_S = 1.0
 _CPU_SAMPLES = 3  # starting the agent's own pod keeps the node busy for a moment
 # The application can use a CPU without a busy thread until the quota is spent. These many spend it early in a period.
 _THREADS_PER_CORE, _MIN_THREADS = 16, 8
-_MIN_THROTTLED_PERIODS = 10
+_MIN_PERIODS = 10
+_MIN_THROTTLED_PERIODS = 3  # on a busy node, the container does not get its whole quota in every period
 _MIN_STRESSOR_SHARE = 0.5  # of the container's CPU time
 _SPARE_PIDS = 16  # for the application's own new threads
 # Memory that stays free, so that the kubelet evicts nothing. Its default threshold is 100 MiB, and providers set more.
@@ -154,7 +155,8 @@ class CpuStarvation(_Pressure):
             f"the kernel throttled it in {throttled} of {periods} periods at its limit of {_cores(self._limit)}, "
             f"and its own processes got {100 * (1 - share):.0f} % of its CPU time"
         )
-        return self.doubt if throttled >= _MIN_THROTTLED_PERIODS and share >= _MIN_STRESSOR_SHARE else ""
+        is_throttled = periods >= _MIN_PERIODS and throttled >= _MIN_THROTTLED_PERIODS
+        return self.doubt if is_throttled and share >= _MIN_STRESSOR_SHARE else ""
 
 
 class MemoryExhaustion(_Pressure):
