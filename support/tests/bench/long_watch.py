@@ -18,12 +18,15 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from typing import Any
 
+from holdfast.base.errors import Unknown
 from holdfast.checks import served
+from holdfast.checks.watch import judging
+from holdfast.checks.watch.change import ChangeIncident, TeamChange
 from holdfast.checks.watch.endurance import keep_measuring
+from holdfast.faults.base import Injection
 from holdfast.observer.on_host import HostAgent
 from holdfast.scenario.judging.outages import unreported_outages
 from holdfast.scenario.judging.timeline import build_timeline
-from holdfast.verdicts.verdict import measure
 from support.tests.controls.control import fake
 from support.tests.journeys.lab import Cluster, Lab, Scenario
 
@@ -99,16 +102,24 @@ def _watch(scenario: Scenario, seconds: float, observer_pid: int, folder: Path) 
 
 def _judge(scenario: Scenario) -> Iterator[str]:
     """Do what a watch does after its command, and yield each result."""
-    traffic = scenario.world.traffic
-    since = traffic.run.marks["now"]
-    traffic.settle(traffic.run.mark("after"), 120.0, lambda: True)
-    journal = traffic.stop()
-    yield f"settled and stopped: {journal.count} requests, {len(journal.unobserved)} gaps"
-    yield f"down for {measure(journal, traffic.leading, since).bounds}; the true outage was {_OUTAGE_S:g} s"
-    yield str(served.with_gaps(served.statistics_of(traffic, journal.attempts(), since, 1, ()), traffic, since))
+    world, traffic = scenario.world, scenario.world.traffic
+    world.suite.limits = fake(settle=120.0)
+    world.incident = ChangeIncident(world, traffic, None)
+    world.incident.injection = Injection(TeamChange("the benchmark"), "", "", "", "now", "now", "now")
+    judging.end_traffic(world, 120.0)
+    yield f"traffic stopped: {traffic.stop().count} requests, {len(traffic.stop().unobserved)} gaps"
     if traffic.ledger:
-        ledger = scenario.ledger()
-        yield f"{ledger.confirmed} writes read back, {len(ledger.lost)} lost"
+        judging.assert_no_lost_writes(world)
+        yield f"{len(traffic.writes_to_compare())} writes read back, none lost"
+    try:
+        judging.assert_failed_requests(world, "50%")
+        judging.assert_downtime(world, 60.0)
+    except Unknown as error:
+        yield f"inconclusive: {error}"
+    statistics = served.collect_statistics(world)
+    (outage,) = statistics.unserved.values()
+    yield f"judged: {statistics.all_requests}"
+    yield f"down for {outage.lower:.2f} to {outage.upper:.2f} s, in truth {_OUTAGE_S:g} s"
     errors = scenario.run_clean_ups()
     yield f"cleaned up: {_STORED.value} records left, errors: {errors}"
     timeline = build_timeline([], [traffic])

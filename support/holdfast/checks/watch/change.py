@@ -6,7 +6,6 @@ intent for it, reverts nothing, and does not expect the platform to be as before
 
 from __future__ import annotations
 
-import contextlib
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 from typing import Protocol, cast
@@ -17,6 +16,7 @@ from holdfast.base.terminal import activity, format_elapsed
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
 from holdfast.checks.watch.baseline import Baseline
 from holdfast.checks.watch.changes.recorder import QUIET_S, ChangeRecorder, record_changes
+from holdfast.checks.watch.endurance import keep_measuring
 from holdfast.checks.workloads import rollout
 from holdfast.faults.base import Fault, Injection, Marker, NothingToRevert
 from holdfast.report.attach import attach_text
@@ -101,7 +101,7 @@ def measure_change(world: World, change: Change, settle_timeout_s: float) -> Cha
     recorder = record_changes(world)
     markers = _admit_in_every_stream(world)
 
-    with contextlib.nullcontext():
+    with keep_measuring(world):
         for marker in markers:
             marker.mark(before)
         started_at = SYSTEM_CLOCK.now()

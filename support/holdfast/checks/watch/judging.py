@@ -22,6 +22,7 @@ from holdfast.scenario.incident import incident_of
 from holdfast.scenario.inspections.comparison import has_no_differences
 from holdfast.scenario.judging.outages import unreported_outages
 from holdfast.scenario.world import World
+from holdfast.verdicts.unobserved import require_observed
 from holdfast.verdicts.verdict import describe_own_failures
 
 LATENCY_PERCENTILE = 95
@@ -87,6 +88,7 @@ def assert_downtime(world: World, limit: float | None) -> None:
             raise Broken(explain(outage))
     for outage in outages:
         if verdict_of_bounds(outage) == "not known":
+            require_observed(statistics.unobserved)
             raise Unknown(explain(outage).with_note("Note", "The limit lies between the bounds of the measurement."))
     _require_evidence(world, statistics, tolerated_gap_s=limit)
 
@@ -124,7 +126,7 @@ def _assert_failure_count(world: World, statistics: served.RequestStatistics, li
             f"{statistics.failed:,} of {statistics.requests:,} requests to {target} failed. The limit is {limit}."
         )
         raise Broken(Explanation(headline, causes=statistics.causes, observations=statistics.errors))
-    _require_evidence(world, statistics, tolerated_gap_s=0.0)
+    _require_evidence(world, statistics, tolerated_gap_s=inf if statistics.worst_case.failed <= limit else 0.0)
 
 
 def assert_latency(world: World, limit: float) -> None:
@@ -144,9 +146,9 @@ def require_settled(world: World) -> None:
 
 def _require_evidence(world: World, statistics: served.RequestStatistics, tolerated_gap_s: float) -> None:
     """Raise Unknown if there were too few requests for a pass, or the observer has missed a part of the change."""
+    require_observed(statistics.unobserved, tolerated_gap_s)
     if statistics.requests < statistics.needed:
         raise Unknown(f"Only {statistics.requests} of the {statistics.needed} requests that a pass needs were made.")
-    del tolerated_gap_s
     sample.longest_pause(world.traffic)
 
 
