@@ -137,7 +137,7 @@ def _render_header(run: RunReport) -> str:
 
 def _render_watch(run: RunReport) -> str:
     """Render the figures of a watch, or nothing for another run."""
-    return table("watch", ("Traffic", *FIGURE_NAMES), [list(map(escape_text, row)) for row in watch_rows(run)])
+    return table("numbers", ("Traffic", *FIGURE_NAMES), [list(map(escape_text, row)) for row in watch_rows(run)])
 
 
 def _render_coverage(run: RunReport, subject: str) -> str:

@@ -113,6 +113,8 @@ def _parameter_values(
                 choices = [*victim.troubles, *(["is cut off from the network"] if victim.aim else [])]
             elif name == "dependency" and not type_name:
                 choices = _dependencies(profiles)
+            elif name == "command" and not type_name:
+                choices = [next(iter(profile.commands), "deploy") for profile in profiles] or ["deploy"]
             elif name == "name" and "store" in values:
                 choices = _used_stores(profiles, values["store"])
             elif type_name == "Percent" and pattern.startswith(f"{{{name}:"):  # a percentile

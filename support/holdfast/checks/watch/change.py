@@ -21,6 +21,7 @@ from holdfast.checks.workloads import rollout
 from holdfast.faults.base import Fault, Injection, Marker, NothingToRevert
 from holdfast.report.attach import attach_text
 from holdfast.report.caveats import attach_caveat
+from holdfast.report.watch_figures import attach_change_summary
 from holdfast.scenario.incident import WorkloadIncident
 from holdfast.scenario.traffic import streams
 from holdfast.scenario.traffic.traffic_guard import guard_of
@@ -109,14 +110,18 @@ def measure_change(world: World, change: Change, settle_timeout_s: float) -> Cha
         try:
             recorder.mark("start", f"{change.title} started", kind="fault")
             change.await_end()
+            ended_at = SYSTEM_CLOCK.now()
             recorder.mark("end", f"{change.title} ended")
             with activity("waiting for the change to settle"):
-                busy_until, unsettled = _await_settlement(recorder, change, settle_timeout_s)
+                busy_until, unsettled = _await_settlement(recorder, change, ended_at, settle_timeout_s)
             _mark_running_traffic(world, after)
+            for failed_job in recorder.settlement(since=ended_at).failed_jobs:
+                attach_caveat(f"The change may be incomplete: {failed_job}")
         finally:
             if transcript := change.transcript():
                 attach_text("Output of the command", transcript)
             log = recorder.finish()
+            attach_change_summary(log.summary())
             rotated = baseline.adopt_changes()
 
     if traffic := world.find_traffic():
@@ -126,7 +131,7 @@ def measure_change(world: World, change: Change, settle_timeout_s: float) -> Cha
         incident.recovery_budget = NOT_DERIVED
         incident.ready_pods_before = ready_pods
         world.incident = incident
-    result = ChangeResult(number, busy_until - started_at, unsettled, rotated, was_seen=bool(log.total))
+    result = ChangeResult(number, busy_until - started_at, unsettled, rotated, was_seen=not log.no_change_notes())
     world.things.put(result)
     return result
 
@@ -148,9 +153,10 @@ def _mark_running_traffic(world: World, mark: str) -> None:
             traffic.run.mark(mark)
 
 
-def _await_settlement(recorder: ChangeRecorder, change: Change, timeout_s: float) -> tuple[float, Explanation | None]:
+def _await_settlement(
+    recorder: ChangeRecorder, change: Change, ended_at: float, timeout_s: float
+) -> tuple[float, Explanation | None]:
     """Wait for the cluster. Return when it was last busy and, if the wait was given up, why."""
-    ended_at = SYSTEM_CLOCK.now()
     deadline = Deadline(timeout_s)
     while not (state := recorder.settlement(since=ended_at)).is_settled:
         if change.is_interrupted():

@@ -60,6 +60,7 @@ class Coordinator:
         self._starting = threading.RLock()
         self._warmed_up = threading.Barrier(scenario_count)
         self._marked = threading.Barrier(scenario_count, action=self._begin)
+        self._measured = threading.Barrier(scenario_count)
         if command:
             title = f'the command "{command.spec.name}"'
             self._settings = WatchSettings(title, limits, secrets_in_arguments(command.spec.arguments))
@@ -106,6 +107,7 @@ class Coordinator:
             "marked": self._await_begin,
             "has ended": self._has_ended,
             "was interrupted": lambda: self.was_interrupted,
+            "measured": self._await_measurements,
             "transcript": self._transcript,
         }
         try:
@@ -118,6 +120,7 @@ class Coordinator:
     def _cancel(self) -> None:
         self._warmed_up.abort()
         self._marked.abort()
+        self._measured.abort()
 
     def _await_warm_ups(self) -> str:
         """Wait until all traffic has warmed up. Return why that will not happen, or an empty string."""
@@ -132,6 +135,10 @@ class Coordinator:
         with contextlib.suppress(threading.BrokenBarrierError):
             self._marked.wait()
         return self._why_not_begun if self._period is None else ""
+
+    def _await_measurements(self) -> None:
+        with contextlib.suppress(threading.BrokenBarrierError):
+            self._measured.wait()
 
     def _begin(self) -> None:
         with self._starting:
@@ -194,6 +201,10 @@ class CoordinatedChange:
             return str(self._ask("transcript"))
         except Unknown:
             return ""
+
+    def await_end_of_all_traffic(self) -> None:
+        """Wait until no scenario measures any more, because the load of a read-back would show in its figures."""
+        self._ask("measured")
 
     def _meet(self, stage: str) -> None:
         if reason := self._ask(stage):

@@ -40,6 +40,7 @@ class WatchedTraffic:
     target: FeatureTarget
     kind: TrafficKind
     writes: bool
+    section: str  # the profile's key, such as "web"; as the feature's folder, it names the target in the report
 
     def __str__(self) -> str:
         return f"{self.target} ({self.kind.name})"
@@ -54,7 +55,9 @@ def plan_traffic(profiles: Mapping[str, Profile]) -> dict[str, WatchedTraffic]:
             stem = re.sub(r"\W+", "-", f"{target} {kind.name}").lower()
             while f"{stem}.feature" in planned:
                 stem += "-2"
-            planned[f"{stem}.feature"] = WatchedTraffic(target, kind, writes)
+            planned[f"{stem}.feature"] = WatchedTraffic(
+                target, kind, writes, profile.kind_of(entry) if kind is WRITES else "web"
+            )
     return planned
 
 
@@ -115,6 +118,6 @@ def write_project(folder: Path, planned: Mapping[str, WatchedTraffic], limits: M
     write_atomically(folder / "environment.py", _ENVIRONMENT)
     write_atomically(folder / "steps" / "watch_steps.py", _STEPS)
     return [
-        write_atomically(folder / name, feature_text(traffic, limits[traffic.target.profile]))
+        write_atomically(folder / traffic.section / name, feature_text(traffic, limits[traffic.target.profile]))
         for name, traffic in planned.items()
     ]

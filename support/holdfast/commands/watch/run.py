@@ -25,7 +25,7 @@ from holdfast.profiles.watch import WatchLimits, parse_duration
 from holdfast.report import folders
 from holdfast.report.commands import CommandRecord, record_file
 from holdfast.report.model import read_run
-from holdfast.report.watch_figures import watch_figures
+from holdfast.report.watch_figures import read_change_summary, watch_figures
 from holdfast.runner.conclusion import read_run_verdict
 
 _USAGE = "Use one of `-- COMMAND`, `--command NAME` and `--for 20m`."
@@ -164,7 +164,7 @@ class Watch:
             self._say(f"\n{title}")
             for name, figure in figures.items():
                 self._say(f"  {name:<17}{figure}")
-        self._say("")
+        self._say("\n".join(["", *read_change_summary(self._results)]))
 
 
 def _command_spec(request: WatchRequest, profiles: Mapping[str, Profile]) -> CommandSpec | None:

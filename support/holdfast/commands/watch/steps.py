@@ -71,6 +71,8 @@ def change_is_made(context: Any) -> None:
         world.traffic.stop_all()
     else:
         judging.end_traffic(world, world.suite.limits.settle + parse_duration(limits.max_downtime or "0s"))
+    with activity("waiting for the other traffic to end"):
+        change.await_end_of_all_traffic()
     context.scenario.continue_after_failed_step = True
 
 
