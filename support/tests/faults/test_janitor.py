@@ -353,3 +353,21 @@ def test_the_last_fault_of_a_run_is_reverted_first(world: World) -> None:
     world.alive = False
     world.let_pass(40)
     assert [int(command[0]) for command in world.api.commands] == list(range(10, -1, -1))
+
+
+def test_a_run_gets_time_to_renew_its_lease_after_an_outage_of_the_api_server(monkeypatch: pytest.MonkeyPatch) -> None:
+    def refuse(*_: object) -> None:
+        raise ConnectionRefusedError
+
+    api = FakeApi()
+    api.leases["run-a"] = 1
+    janitor = Janitor(api, "holdfast", lambda: api.seconds, lambda _: None)
+    janitor.poll()
+    api.seconds = 60.0
+    with monkeypatch.context() as outage:
+        outage.setattr(api, "list", refuse)
+        with pytest.raises(ConnectionRefusedError):
+            janitor.poll()
+    for api.seconds, is_stopped in ((62.0, False), (76.0, True)):
+        janitor.poll()
+        assert bool(api.posts) == is_stopped

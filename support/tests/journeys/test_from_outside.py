@@ -15,6 +15,7 @@ from pydantic import ValidationError
 
 from holdfast.base.errors import Unknown
 from holdfast.checks import served
+from holdfast.checks.watch.endurance import keep_measuring
 from holdfast.checks.web import outside
 from holdfast.checks.web.skipped_balancer import skipped_balancer
 from holdfast.kube import ApiError
@@ -334,3 +335,15 @@ def test_from_outside_is_suggested_if_the_observer_bypasses_a_balancer(keys, obj
     suggestion = skipped_balancer(system)
     assert suggestion.startswith(told) if told else not suggestion
     assert ["`from_outside`" in message for message in outside.check_outside_access(system)] == [True] * bool(told)
+
+
+@pytest.mark.process
+def test_a_long_run_keeps_the_requests_from_both_sides(lab, balancer):
+    scenario = asking(lab, balancer)
+    traffic = scenario.start_default_traffic("looking at pages")
+    traffic.run.wait_confirmed(2, OUTSIDE, WITHIN_S)
+    with keep_measuring(scenario.world):
+        since = traffic.run.mark("change")
+    for probe in traffic.endpoint_probes:
+        traffic.run.wait_confirmed(2, probe, WITHIN_S, since)
+    assert (traffic.stop().end_reason, traffic.stop().unobserved, traffic.failures()) == ("over", [], [])

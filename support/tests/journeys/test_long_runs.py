@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import shutil
 import threading
 import time
 from collections.abc import Callable, Iterator
+from contextlib import ExitStack
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -17,6 +19,8 @@ from holdfast.checks.watch import endurance, handover, ingress_route
 from holdfast.checks.watch.endurance import keep_measuring
 from holdfast.kube import ApiError
 from holdfast.observer.agent import runs, write_budget
+from holdfast.observer.agent.ledger_ids import KEY_TTL_S
+from holdfast.observer.plan import HttpProbe, ProbePlan
 from holdfast.observer.relay import leg, relay
 from holdfast.observer.relay.plans import rerouted
 from holdfast.scenario.judging.outages import longest_gaps
@@ -45,7 +49,10 @@ class TwoNodes(Cluster):
             raise ApiError(0, "", "no route")
         names = [name for name in sorted(self.nodes) if fields in ("", f"metadata.name={name}")]
         specs = {name: {"nodeName": name, "unschedulable": name in self.cordoned} for name in names}
-        objects = [{"metadata": {"name": name}, "spec": spec, "status": _READY} for name, spec in specs.items()]
+        objects = [
+            {"metadata": {"name": name, "labels": {"kubernetes.io/os": "linux"}}, "spec": spec, "status": _READY}
+            for name, spec in specs.items()
+        ]
         return objects if kind in ("pods", "nodes") else []
 
     def proxy(self, *call: Any) -> tuple[int, bytes]:
@@ -151,6 +158,49 @@ def test_a_sudden_loss_leaves_a_gap_that_passes_only_limits_into_which_it_fits(s
     site.assert_nothing_lost_or_left()
     timeline = build_timeline([], [site.traffic])
     assert {event.label for event in timeline.events} == {"gap", "traffic moved"}
+
+
+def test_an_observer_is_started_on_a_new_node_when_all_old_ones_are_gone(site: Site) -> None:
+    requested = {"one"}
+    site.scenario.world.installation.observer._agents = fake(
+        nodes=requested, extend_to=requested.add, replace_lost=lambda _: False, placement=fake(profile_nodes=())
+    )
+    site.cluster.nodes = {"one"}
+    with keep_measuring(site.scenario.world):
+        site.wait_for_requests()
+        site.cluster.unreachable.add("one")
+        site.cluster.stop_traffic_on("one")
+        site.cluster.nodes = {"two"}
+        site.wait_for_move()
+    assert requested == {"one", "two"}
+    site.assert_nothing_lost_or_left()
+
+
+def test_a_restarted_observer_resumes_the_traffic(
+    lab: Lab, site: Site, tmp_path_factory: pytest.TempPathFactory
+) -> None:
+    folder = tmp_path_factory.mktemp("restarted")
+    with ExitStack() as stack:
+        with keep_measuring(site.scenario.world):
+            site.cluster.unreachable.add("one")
+            site.wait_for_requests()
+            shutil.copy(*lab.folder.glob("*.ndjson"), folder)
+            site.cluster.stop_traffic_on("one")
+            site.cluster.agents["one"] = Cluster(stack.enter_context(real_agent(folder)))
+            site.cluster.unreachable.clear()
+            wait_until(lambda: len(site.traffic.run.agent.agents) == 2)
+        assert [gap.reason for gap in site.traffic.stop().unobserved] == ["the observer on one was restarted"]
+
+
+def test_a_prolonged_run_lasts_while_it_is_read_but_no_longer_than_its_data(monkeypatch: pytest.MonkeyPatch) -> None:
+    clock = fake(now=0.0)
+    monkeypatch.setattr(runs, "now", lambda: clock.now)
+    run = runs.AgentRun("long", ProbePlan([HttpProbe("looks", 10, ["http://shop/"])], 900).body("long"), fake())
+    run.prolong(4000.0)
+    for clock.now, ends_at in ((800.0, 1700.0), (3600.0, 4000.0)):
+        run.extend_deadline()
+        assert run._ends_at == ends_at
+    assert runs._longest_run_s("holdfast.stores.redis.probe") < KEY_TTL_S
 
 
 def test_a_write_from_before_a_move_is_still_found_lost(site: Site) -> None:

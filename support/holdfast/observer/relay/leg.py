@@ -15,6 +15,7 @@ from holdfast.observer.run import AgentConnection
 
 CALL_TIMEOUT_S = 3.0  # a lost node never responds, and every call is repeated anyway
 _KEPT_BYTES = 2**20  # of the journal, on the observer's disk
+_BACKLOG_BYTES = 500_000  # after a chunk of this size, more is probably waiting
 _MAX_UNANSWERED = 20_000  # several minutes of requests: longer than Kubernetes needs to notice a lost node
 
 AttemptKey = tuple[str, int]  # probe and sequence number
@@ -31,6 +32,7 @@ class Leg:
     next_seq: int = 0  # higher than the number of every attempt that was read
     bytes_read: int = 0
     heard_at: float = field(default_factory=SYSTEM_CLOCK.now)  # on the runner's clock
+    caught_up_at: float = -inf  # on the runner's clock; the journal has been read up to then
     gone_at: float = inf  # on the runner's clock; from then on it has certainly sent nothing
     pending_commands: dict[str, dict[str, Any]] = field(default_factory=dict)  # action -> body
 
@@ -48,11 +50,14 @@ class Leg:
 
     def fetch(self) -> tuple[bytes, list[JournalEvent]]:
         """Fetch the next lines and their sessions. Return them as read and parsed. Raises `ObserverError`."""
+        asked_at = SYSTEM_CLOCK.now()
         chunk = self.agent.lines(self.name, self.bytes_read, CALL_TIMEOUT_S)
         if self.private and b'"facts"' in chunk:
             self.private.fetch(CALL_TIMEOUT_S)
         self.bytes_read += len(chunk)
         self.heard_at = SYSTEM_CLOCK.now()
+        if len(chunk) < _BACKLOG_BYTES:
+            self.caught_up_at = asked_at
         if self.bytes_read - self._discarded_bytes > _KEPT_BYTES:
             self._discarded_bytes = self.bytes_read
             self.pending_commands["discard"] = {"before": self.bytes_read}

@@ -12,6 +12,7 @@ import os
 import secrets
 import tempfile
 import threading
+import time
 import weakref
 from collections.abc import Mapping, Sequence
 from math import ceil, inf
@@ -45,7 +46,7 @@ class Relay:
         self.has_fillers = False
         self.needs_successor = False  # whether the current observer has restarted, and so forgotten the run
         self._legs = [Leg(name, agent, private)]
-        self._clock, self._clock_read_at = agent.clock(), SYSTEM_CLOCK.now()
+        self._clock, self._clock_read_at = agent.clock(), time.time()
         self._ends_at = float(self.current.command("prolong", {})["until"])
         self._settings: dict[str, dict[str, Any]] = {}  # the latest body of each command, for the next observer
         self._rates: dict[str, float] = {}  # what the slow start has found the target can take
@@ -135,7 +136,7 @@ class Relay:
     def has_results_until(self, moment: float) -> bool:
         """Return whether the journal has been copied up to this time on the runner's clock."""
         *earlier, leg = self._legs
-        is_sending = leg.first_start < inf and leg.heard_at > moment and not leg.is_closed
+        is_sending = leg.first_start < inf and leg.caught_up_at > moment and not leg.is_closed
         return is_sending and all(previous.is_closed for previous in earlier)
 
     def hand_over(self, agent: AgentConnection, plan: Spec, reason: str, doubted_from: float = inf) -> None:
@@ -204,6 +205,7 @@ class Relay:
 
     def _poll(self, leg: Leg) -> None:
         """Copy a leg's new lines, and send it the commands that it has missed. Raises `ObserverError`."""
+        self._refresh_clock(leg)
         chunk, events = leg.fetch()
         with self._lock:
             for line, event in zip(chunk.splitlines(keepends=True), events, strict=True):
@@ -211,13 +213,18 @@ class Relay:
             if leg is not self.current and self.current.first_start <= leg.last_start:
                 leg.pending_commands["stop"] = {}
             self._publish_gaps()
-        if leg.is_closed:
-            return
-        self._send_pending(leg)
-        if leg is self.current and SYSTEM_CLOCK.now() - self._clock_read_at > _CLOCK_READING_S:
+        if not leg.is_closed:
+            self._send_pending(leg)
+
+    def _refresh_clock(self, leg: Leg) -> None:
+        """Compare the clocks again if they may have drifted apart. Raises `ObserverError`.
+
+        The wall clock decides that, because the monotonic one stands still while this machine is asleep.
+        """
+        if abs(time.time() - self._clock_read_at) > _CLOCK_READING_S:
             reading = leg.agent.clock()
             self._clock = ClockReading(reading.offset + leg.shift, reading.uncertainty)
-            self._clock_read_at = SYSTEM_CLOCK.now()
+            self._clock_read_at = time.time()
 
     def _send_pending(self, leg: Leg) -> None:
         """Send a leg the commands that it has not received yet. Raises `ObserverError`."""
