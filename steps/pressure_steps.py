@@ -8,7 +8,7 @@ from holdfast.runner.vocabulary import Duration
 from holdfast.scenario.world import BehaveContext
 
 
-@then("the customers of the other pods wait at most {limit:Duration} longer than usual")
+@then("the customers of the other pods are served at most {limit:Duration} later than usual")
 def other_customers_are_not_slowed(context: BehaveContext, limit: Duration) -> None:
     """A pod that is starved of CPU delays or fails little more than its own share of the requests."""
     slowdown.assert_others_stay_fast(context.world, limit)

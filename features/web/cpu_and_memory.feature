@@ -10,7 +10,7 @@ Feature: A website whose pod runs short of CPU or memory
     Scenario: A pod of the website that is starved of CPU does not slow down all customers
       Given customers are looking at pages as usual
       When a pod of the website is starved of CPU for 30 seconds
-      Then the customers of the other pods wait at most 500 milliseconds longer than usual
+      Then the customers of the other pods are served at most 500 milliseconds later than usual
       And the website is healthy again within 60 seconds
 
   Rule: The other pods serve the customers while one is restarted for lack of memory

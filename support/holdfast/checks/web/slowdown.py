@@ -19,6 +19,7 @@ from holdfast.checks.workloads.pressure import StarvedPod
 from holdfast.findings import rules
 from holdfast.report.attach import attach_table
 from holdfast.report.caveats import attach_caveat
+from holdfast.report.inferences import attach_inference
 from holdfast.scenario.incident import Incident, incident_of, wait_until
 from holdfast.scenario.judging.blame import record_causes
 from holdfast.scenario.world import World
@@ -85,7 +86,9 @@ def assert_others_stay_fast(world: World, extra_s: float) -> None:
         raise Unknown(Explanation(headline, remedies=[_USE_LIGHT_TRAFFIC]))
     incident.await_end()
     slowed = [_judge_probe(incident, starved, probe, extra_s) for probe in traffic.endpoint_probes]
-    if not any(slowed):
+    if any(slowed):
+        attach_inference(f"The slow requests were those of {starved.name}", "their share of all requests")
+    else:
         attach_caveat(f"No request was slow: {starved.name} served the page with the little CPU that it had left.")
 
 

@@ -4,7 +4,7 @@ Feature: The sentence about a starved pod can fail
 
   Scenario Outline: The starved pod
     Given a shop whose "starved pod" is "<state>"
-    Then the customers of the other pods wait at most 500 milliseconds longer than usual
+    Then the customers of the other pods are served at most 500 milliseconds later than usual
 
     Examples:
       | state  |
