@@ -191,6 +191,17 @@ requirements:
     signs in again
   limit: 0 signed out
   harm: disruptive
+- id: WB-118
+  capability: Not interrupted
+  title: A dependency that is slow or down does not take the website with it.
+  source: general
+  priority: P1
+  evidence: >-
+    in the website's pods, the calls to each workload and address in `uses` are dropped, or their answers delayed;
+    meanwhile the journey runs, and a page that needs no dependency is requested; readiness and restarts of the pods
+  limit: an answer within 10 s; 0 failures of that page; served again 30 s afterwards
+  refusal: if the packet counters show no call to the dependency, the result is inconclusive
+  harm: disruptive
 
 # ------------------------------------------------------------------ Large enough
 - id: WB-109

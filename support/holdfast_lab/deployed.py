@@ -129,6 +129,8 @@ class DeployedSystem:
         """
         output = self._kubectl_in_namespace("get", "deployments,statefulsets,jobs,pods", "-o", "json")
         items = json.loads(output)["items"]
+        for namespace in self.system.delivery.get("other_namespaces", []):
+            items += json.loads(self._kubectl("--namespace", namespace, "get", "deployments", "-o", "json"))["items"]
         if any(kind == "Backup" for kind, _ in self._awaited_objects) and items:  # otherwise the CRD may be missing
             items += json.loads(self._kubectl_in_namespace("get", BACKUPS, "-o", "json"))["items"]
         objects = {(item["kind"], item["metadata"]["name"]): item for item in items}

@@ -30,7 +30,7 @@ def require_no_foreign_namespace(namespaces: Sequence[Object], system: ExampleSy
 
     `namespaces` is the metadata of the cluster's namespaces.
     """
-    needed = [system.namespace]
+    needed = [system.namespace, *system.delivery.get("other_namespaces", [])]
     if system.delivery.get("restores"):
         needed.append(f"{system.namespace}-restore")
     foreign = [

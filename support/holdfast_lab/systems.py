@@ -17,6 +17,8 @@ An example system is a folder under support/holdfast_examples/ with these files:
 The keys of delivery.yaml are:
 
 - namespace, kustomization    Where to deploy, and what to apply.
+- other_namespaces            Further namespaces in the manifests. Their names must sort before `namespace`, and their
+                              Deployments are never scaled to zero.
 - jobs                        Jobs to rerun whenever the manifests are applied.
 - wait_for                    Objects that must become ready, including pods that an operator creates.
 - cronjobs                    CronJobs that must succeed once. They are suspended while the system is scaled to zero.

@@ -205,7 +205,7 @@ def _failures_at(endpoints: Sequence[MeasuredEndpoint]) -> list[Attempt]:
 
 def _stores_led_from(system: Installation, node: str) -> list[str]:
     """Return the website's stores whose primary is on the node. Without `uses`, every store of the profile counts."""
-    used = system.profile.site.uses if system.profile.web else ()
+    used = system.profile.stores_used_by(system.profile.site) if system.profile.web else ()
     names = []
     for name in system.profile.stores:
         if name in system.profile.entries and (name in used or not used):

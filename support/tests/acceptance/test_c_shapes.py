@@ -44,6 +44,13 @@ def test_it_keeps_its_promises(run, setup):
     assert all(re.search(rf"[Aa]ll {count} scenarios passed", ran.text) for count in CHECKS[setup].split()), ran.text
 
 
+@pytest.mark.parametrize("setup", ["storefront"], indirect=True)
+def test_a_website_outlives_a_workload_a_service_elsewhere_and_an_outside_host(run, setup):
+    ran = run(HOLDFAST, "--profile", setup, "test", "--tags", "@WB-118")
+    assert (ran.code, "all 6 scenarios passed" in ran.text.lower()) == (0, True), ran.trouble
+
+
+# A sabotage may redeploy its set-up. For `storefront`, that includes the namespace `inventory`.
 SABOTAGED = {
     "single": "single",
     "announce": "announced",
@@ -51,12 +58,13 @@ SABOTAGED = {
     "notes": "notes",
     "cnpg": "orders",
     "outside": "outside",
+    "storefront": "storefront",
 }
 
 
 @pytest.mark.parametrize(
     "setup",
-    [pytest.param(name, marks=pytest.mark.changes(f"{home}/*")) for name, home in SABOTAGED.items()],
+    [pytest.param(name, marks=pytest.mark.changes(f"{home}/*", "inventory/*")) for name, home in SABOTAGED.items()],
     indirect=True,
 )
 def test_its_sabotages_are_caught(run, setup):

@@ -9,6 +9,7 @@ from math import inf
 from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.checks.maintenance import Drain
 from holdfast.checks.rolling_drain import DrainResult, RollingDrain
+from holdfast.checks.web.dependency.rest_of_website import RestOfWebsite
 from holdfast.checks.workloads.fault_window import FaultWindow
 from holdfast.failover.isolated_member import MemberWriter
 from holdfast.faults.drain import NodeDrained
@@ -21,7 +22,7 @@ from holdfast.stores.postgres.failover import PostgresFailover
 from holdfast.verdicts.attempts import Attempt
 from holdfast_examples.jewelry_shop.binding.customers import SALES
 from support.tests.checks.test_views import POD
-from support.tests.controls.control import THING, Control, thing
+from support.tests.controls.control import THING, Control, looked_at, thing
 from support.tests.controls.customers import IN_EFFECT, NO_WORLD, attempts, customers, failover, happened
 from support.tests.fakes.jobs_fake import BUDGET
 
@@ -63,7 +64,17 @@ def waited(seconds: float, found: Sequence[Attempt] = (), patience: float = 20.0
     return happened(Incident(NO_WORLD, traffic, None))
 
 
+def page_requests(count: int, failed: int = 0) -> list[Attempt]:
+    """Return `count` requests for a page, of which the first `failed` have failed."""
+    return [Attempt("page", seq, seq, seq, seq, "fail" if seq < failed else "ok") for seq in range(count)]
+
+
 CONTROLS: dict[str, Control] = {
+    "rest of the website": looked_at(
+        "rest_of_website.observe",
+        RestOfWebsite("prices", "/", page_requests(150)),
+        RestOfWebsite("prices", "/", page_requests(150, failed=1)),
+    ),
     "emptied machine": Control(THING, lambda: drain({}), lambda: drain({("shop", "site-0"): BUDGET})),
     "cluster upgrade": thing(
         upgrade(drained("two", 5.0, moved_stores=["orders"]), drained("three")),

@@ -140,6 +140,8 @@ def test_the_project_is_clean() -> None:
 
 # Steps for a team's own features, which no shipped feature needs.
 ONLY_FOR_TEAMS = {
+    'the dependency "{dependency}" does not respond for {span:Duration}',
+    'the dependency "{dependency}" answers {delay:Duration} late for {span:Duration}',
     'the command "{command}" is run',
     "{subject:Subject} is looked up",
     "{subject:Subjects} are looked up",

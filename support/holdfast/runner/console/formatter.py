@@ -57,6 +57,8 @@ def scenario_title(scenario: Any) -> str:
     details = promise_ids(set(map(str, scenario.effective_tags)))
     if target.shown_in_name:
         details.append(target.title)
+    if target.dependency:
+        details.append(f"with {target.dependency}")
     name = name_of(scenario)
     return f"{name} ({', '.join(details)})" if details else name
 

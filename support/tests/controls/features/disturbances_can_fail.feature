@@ -21,6 +21,15 @@ Feature: Every sentence about drains, partitions and silence can fail
       | well   |
       | broken |
 
+  Scenario Outline: The pages that need no dependency
+    Given a shop whose "rest of the website" is "<state>"
+    Then pages that do not need the dependency keep working
+
+    Examples:
+      | state  |
+      | well   |
+      | broken |
+
   Scenario Outline: The wait for an answer
     Given a shop whose "wait for an answer" is "<state>"
     Then no customer waited longer than 10 seconds for an answer

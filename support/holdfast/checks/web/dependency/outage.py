@@ -78,6 +78,9 @@ def disturb(world: World, name: str, seconds: float, delay_s: float | None = Non
     names = [pod.name for pod in pods]
     fault = DependencyDisturbed(settings, system.namespace, names, seconds, destination, float(delay_s or 0))
     inject_workload_fault(world, fault, pods)
+    if traffic and traffic.specification.response_timeout_s:
+        # Patient traffic is light. If it backed off from slow answers, it would hide that they use up the workers.
+        traffic.run.keep_rate()
 
 
 def _start_independent_page(system: SiteInstallation, traffic: Traffic) -> None:

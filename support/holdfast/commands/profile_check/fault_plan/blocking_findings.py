@@ -85,7 +85,7 @@ def _replaces_pod(world: World, hit: Hit, name: str) -> bool:
 def _restarts_container(world: World, hit: Hit, name: str) -> bool:
     """Return whether the planned fault restarts a container, by a crash or by failing its liveness probe."""
     if hit.means not in (means.FREEZE, means.STARVE):
-        return hit.means in (means.CRASH, means.EXHAUST)
+        return hit.means in (means.CRASH, means.EXHAUST, means.DEPENDENCY)
     for pod in world.installation.parts.pod_objects(name):
         if any(fails_liveness_probe(container, hit.seconds) for container in pod["spec"]["containers"]):
             return True

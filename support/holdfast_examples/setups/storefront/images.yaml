@@ -1,0 +1,1 @@
+- common: [redis]   # only for its Python
