@@ -33,13 +33,14 @@ CASES = [
     ("WB-S-08.notes", ["--tags", "@WB-113"], ["single-replica"]),
     ("WB-S-190", ["--tags", "@WB-119"], ["single-replica"]),
     ("WB-S-200", ["--tags", "@WB-120"], ["no-readiness-probe"]),
+    ("WB-S-181", ["--tags", "@WB-118", "--name", "is down"], ["probe-names-dependency"]),
     ("PG-S-01", ["--tags", "@PG-101"], ["postgres-writes-reach-replicas"]),
     ("patroni", ["--tags", "@PG-104 and @smoke"], ["postgres-async-replicas"]),
     ("patroni", ["--tags", "@PG-118"], ["patroni-no-failsafe"]),
     ("WB-S-117", ["--tags", "@WB-117"], ["single-replica"]),
     ("sentinel", ["--tags", "@RD-110"], ["redis-writes-without-replica"]),
 ]
-SETUPS = ("single", "notes", "patroni", "sentinel")
+SETUPS = ("single", "notes", "patroni", "sentinel", "storefront")
 EMBEDDED = {"HOLDFAST_PLATFORM": "embedded", "PATH": f"{Path(HOLDFAST).parent}{os.pathsep}{os.environ['PATH']}"}
 
 
@@ -65,7 +66,7 @@ def broken(run, name: str) -> str:
     return str(project_dir() / sabotage.profile) if sabotage.profile else system.name
 
 
-@pytest.mark.changes("notes/*", "single/*", "databases/*", "caches/*")
+@pytest.mark.changes("notes/*", "single/*", "databases/*", "caches/*", "storefront/*", "inventory/*")
 @pytest.mark.parametrize(("name", "selection", "codes"), CASES, ids=[name for name, *_ in CASES])
 def test_the_printed_fix_turns_it_green(run, name, selection, codes):
     red = run(HOLDFAST, "--profile", broken(run, name), "test", *selection, env=EMBEDDED)

@@ -56,7 +56,7 @@ PROFILE = Profile.model_validate(
         "promises": FOLDERS,
         "cluster": {"namespace": NS},
         "workloads": {"site": {"deployment": "site", "replicas": 2}, "mailer": {"deployment": "mailer"}},
-        "web": {"notes": {"url": "http://site", "workloads": ["site"], "uses": ["orders"], **MAILS}},
+        "web": {"notes": {"url": "http://site", "workloads": ["site"], "uses": ["orders", "mailer"], **MAILS}},
         "postgres": {"orders": DATABASE | {"restore": RESTORE}},
         "redis": {"sessions": {"statefulset": "sessions", "replicas": 3, "sentinel": {"statefulset": "watchers"}}},
     }

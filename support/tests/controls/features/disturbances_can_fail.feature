@@ -21,7 +21,7 @@ Feature: Every sentence about drains, partitions and silence can fail
       | well   |
       | broken |
 
-  Scenario Outline: The pages that need no dependency
+  Scenario Outline: The rest of the website
     Given a shop whose "rest of the website" is "<state>"
     Then pages that do not need the dependency keep working
 
