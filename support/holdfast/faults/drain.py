@@ -53,7 +53,7 @@ def why_no_drain(cluster: Cluster, profile: Profile) -> str:
     """Return why the profile or the account's RBAC permissions rule out a drain, or "" if they allow it."""
     if limitation := profile.unmet_need("evict") or profile.unmet_need("destructive"):
         return limitation
-    permissions = drain_permissions(None if profile.allow.drain else profile.cluster.namespace)
+    permissions = drain_permissions(None if profile.allow.drain else profile.home_namespace)
     if missing_opt_in := why_not_allowed(permissions, profile.allow):
         return missing_opt_in
     if missing := find_missing_permissions(cluster, permissions):

@@ -17,7 +17,7 @@ def resolve(reference: str, seen_from: str) -> tuple[str, str]:
 
 
 def describe_all(references: Iterable[str], seen_from: str) -> str:
-    """Return a list for messages, such as "shop/web-0, web-1 and data/db-0"."""
+    """Return a list for messages, such as "site/web-0, web-1 and data/db-0"."""
     names_by_namespace: dict[str, list[str]] = {}
     for reference in references:
         namespace, name = resolve(reference, seen_from)

@@ -30,7 +30,9 @@ class Placement:
         """List the cluster's nodes, and find those that run each profile's pods. Raises `ApiError`."""
         nodes_by_namespace: dict[str, set[str]] = {}
         for profile in profiles:
-            nodes_by_namespace.setdefault(profile.cluster.namespace, set()).update(_nodes_of_pods(cluster, profile))
+            nodes = nodes_by_namespace.setdefault(profile.cluster.namespace, set())
+            for namespace in profile.namespaces:
+                nodes.update(_nodes_of_pods(cluster, profile, namespace))
         return cls(cluster.list("nodes"), nodes_by_namespace)
 
     @property
@@ -76,10 +78,10 @@ def is_being_removed(cluster: Cluster, name: str) -> bool:
     return not any(is_staying(node) for node in cluster.list("nodes", fields=f"metadata.name={name}"))
 
 
-def _nodes_of_pods(cluster: Cluster, profile: Profile) -> set[str]:
-    """Return the nodes that run the profile's pods. A missing or unparsable selector matches the whole namespace."""
-    selectors = [parse_selector(entry.selector) or {} for entry in profile.entries.values()]
-    pods = cluster.list("pods", profile.cluster.namespace) if selectors else []
+def _nodes_of_pods(cluster: Cluster, profile: Profile, namespace: str) -> set[str]:
+    """Return the nodes that run the profile's pods in a namespace. A missing or unparsable selector matches all."""
+    selectors = [parse_selector(entry.selector) or {} for entry in profile.entries_in(namespace).values()]
+    pods = cluster.list("pods", namespace) if selectors else []
     selected = [
         pod for pod in pods if not is_finished(pod) and any(selects(selector, _labels(pod)) for selector in selectors)
     ]

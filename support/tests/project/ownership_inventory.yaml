@@ -152,7 +152,7 @@ holdfast/commands/uninstall/stuck_namespace.py:
   operations: .delete
   mark: pods that are listed by their label
 holdfast/commands/uninstall/team_objects.py:
-  operations: .delete, .delete, .delete, .delete, .delete, .delete_all, .delete_all, .delete_all, delete
+  operations: .delete, .delete, .delete, .delete, .delete, .delete, .delete_all, .delete_all, .delete_all, delete
   mark: Removal.delete checks each object
   advice: names a checked object, or selects by the label
 holdfast/commands/uninstall/removal.py:

@@ -136,7 +136,7 @@ def test_advice_to_add_a_replica_includes_the_follow_up_fixes(tmp_path, home):
     body["spec"]["replicas"] = 1
     for container in body["spec"]["template"]["spec"]["containers"]:
         container.pop("lifecycle", None)
-    site = SimpleNamespace(name="server", evictable=list)
+    site = SimpleNamespace(name="server", evictable=list, system=world.installation)
     with pytest.raises(Unknown) as unknown:
         replacement._evict_two(world, site, alongside=False)
     scenario = red(world, "@WB-108", error=unknown.value)

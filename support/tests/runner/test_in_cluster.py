@@ -95,6 +95,7 @@ def test_a_pod_that_nobody_polls_cleans_up_and_completes_its_job(pod: Pod) -> No
 def run_in(cluster: FakeCluster, *words: str) -> run._Run:
     web = {"shop": fake(actions={})}
     profile = fake(web=web, cluster=fake(namespace="shop"), entries=PARTS, stores={}, section=lambda _: {})
+    profile.namespace_of = lambda _: "shop"
     return run._Run(
         RunnerJob(cluster.as_cluster(), "suite"), {"shop": profile}, words, {}, Path("no results"), ProgressReporter()
     )

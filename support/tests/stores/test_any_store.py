@@ -215,7 +215,7 @@ def test_a_backup_that_is_older_than_promised_is_reported(hours: int, expected: 
     if hours >= 0:
         cluster.put("cronjobs", {"metadata": {"name": "nightly"}, "status": status}, SPACE)
     agreed = fake(backup=fake(cronjob="nightly", at_most_hours=25))
-    system: Any = fake(cluster=cluster, namespace=SPACE, database=fake(entry=agreed, name="database"))
+    system: Any = fake(cluster=cluster, database=fake(entry=agreed, name="database", system=fake(namespace=SPACE)))
     found = "; ".join(backup.read_latest(system).differences())
     assert expected in found
     assert bool(expected) == bool(found)

@@ -112,6 +112,8 @@ class ProfileCheckResult:
                 yield f"Outside the cluster: {name}, at {store.external}."
             for namespace in self.profile.namespaces[1:]:
                 yield f"In the namespace {namespace}: {', '.join(self.profile.entries_in(namespace))}."
+            for reason in filter(None, map(self.profile.why_no_test_data_in, self.profile.stores)):
+                yield f"A scenario is skipped if {reason}."
         if self.wake_command:
             yield f"The system is scaled to zero. To start it, run `{self.wake_command}`."
         yield from _titled_list("Different from the profile:", self.differences)

@@ -25,7 +25,7 @@ from holdfast.observer.observer import ObserverError, RespError
 from holdfast.profiles.stores import Server
 from holdfast.profiles.workload import WorkloadSection
 from holdfast.runner.dry_runs import DryRuns
-from holdfast.scenario.injection.hits import Hit, Whom
+from holdfast.scenario.injection.hits import NODE_TARGETS, Hit, Whom
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.store_abilities import GuardsSwitchover
 from holdfast.scenario.platform.store_workload import StoreWorkload
@@ -60,6 +60,13 @@ class Mechanisms:
 
         If a run would skip the fault, return "skipped: " and the reason.
         """
+        if missing_opt_in := hit.missing_opt_in(self._system.profile):
+            self.denied.setdefault(hit, missing_opt_in)
+            return f"{_SKIPPED}no opt-in"
+        if hit.whom in NODE_TARGETS:
+            profile = self._platform.profile
+            for reason in filter(None, map(profile.why_no_faults_on, profile.entries)):
+                self.caveats[f"A fault of a node or zone is skipped if {reason}."] = None
         # A kill of all pods is one fault, so a skip spares every workload that it names.
         together = hit.entries if hit.means is means.KILL and hit.whom is Whom.ALL else (name,)
         if any(self._might_not_recover(hit, workload) for workload in together):
@@ -193,9 +200,9 @@ class Mechanisms:
 
     def _kill_mechanism(self, workload: Workload, pod: Pod) -> str:
         """Return a label that says how all containers of the pod would be killed before it is deleted."""
-        containers = running_containers(self._system.cluster.get("pods", pod.name, self._system.namespace))
+        containers = running_containers(self._system.cluster.get("pods", pod.name, workload.system.namespace))
         places = [
-            ContainerRef(self._system.namespace, pod.name, container)
+            ContainerRef(workload.system.namespace, pod.name, container)
             for container in containers or [workload.entry.container]
         ]
         mechanisms = {self._sigkill_mechanism(place, [Processes.CONTAINER]) for place in places}
