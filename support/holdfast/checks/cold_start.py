@@ -114,7 +114,9 @@ class RestartCounts:
 def count_restarts(system: Installation, start: ColdStart) -> RestartCounts:
     """Count each pod's restarts since the cold start, except for the one that the power cut itself caused."""
     expected = {uid: count + 1 for uid, count in start.restarts.items()}
-    return RestartCounts({pod.name: max(0, pod.restarts - expected.get(pod.uid, 0)) for pod in all_pods(system)})
+    return RestartCounts(
+        {pod.name_from(system.namespace): max(0, pod.restarts - expected.get(pod.uid, 0)) for pod in all_pods(system)}
+    )
 
 
 def restarted_at_most_once() -> ComplaintMatcher[RestartCounts]:

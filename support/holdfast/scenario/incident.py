@@ -381,10 +381,10 @@ class WorkloadIncident(Incident):
         """Return a finding for each workload of a website whose only pod the fault has hit, unless that is known."""
         if any(isinstance(cause, Finding) and cause.rule is SINGLE_REPLICA for cause in self.causes):
             return []
-        hit = {pod.name for pod in self.affected_pods}
+        hit = {(pod.namespace, pod.name) for pod in self.affected_pods}
         findings = []
         for name, pods in self.ready_pods_before.items():
-            if len(pods) != 1 or pods[0].name not in hit:
+            if len(pods) != 1 or (pods[0].namespace, pods[0].name) not in hit:
                 continue
             if any(name in site.workloads for site in self.system.profile.web.values()):
                 findings.append(SINGLE_REPLICA.found(f"there is only one replica of {the(name)}").of(name))

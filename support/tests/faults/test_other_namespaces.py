@@ -12,7 +12,11 @@ import yaml
 from pydantic import ValidationError
 
 from holdfast.base.errors import Refusal, Skipped
+from holdfast.commands.profile_check.fault_plan.mechanisms import Mechanisms
+from holdfast.discovery.namespace import read_namespace
+from holdfast.discovery.profile_findings import findings_by_entry
 from holdfast.failover.base_store import begin_writing
+from holdfast.faults import means
 from holdfast.faults.base import blast_radius_of
 from holdfast.faults.drain import NodeDrained
 from holdfast.faults.guards import BlastRadius
@@ -29,10 +33,12 @@ from holdfast.runner.lanes import plan_lanes
 from holdfast.scenario.cleanup.drift import has_no_drift_from, snapshot_config
 from holdfast.scenario.guards.safety import require_safe_fault
 from holdfast.scenario.injection import disturbances
+from holdfast.scenario.injection.hits import Hit, Whom
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import PodLoss, Workload, simultaneous_loss
 from holdfast.scenario.world import World
 from support.tests.fakes.faults_fakes import FakeCluster, Sweep, ready_pod, shop
+from support.tests.fakes.nodes_fake import Nodes
 
 AGREED = {"data/db": "Its owners have agreed."}
 ORDERS = {"statefulset": "db", "namespace": "data", "service": "db", "account": {"secret": "db/password"}}
@@ -167,6 +173,28 @@ def test_a_lost_or_drained_node_takes_the_pods_of_both_namespaces(cluster: FakeC
     drain = NodeDrained(SETTINGS, "two", "shop", cut.pods, 60)
     drain.precheck(cluster.as_cluster())
     assert drain.remaining_pods == [("data", "db-0"), ("shop", "db-0")]
+
+
+def test_the_profile_check_predicts_the_skip(cluster: FakeCluster) -> None:
+    world = world_of(cluster, profile_with())
+    crash = Hit(means.CRASH, Whom.PRIMARY, "orders").resolve(world)
+    assert Mechanisms(world.installation).describe(crash, "orders") == "skipped: no opt-in"
+
+
+def test_findings_come_from_the_entrys_own_namespace() -> None:
+    api = Nodes(1)
+    template = {"metadata": {"labels": {"app": "web"}}, "spec": {"containers": [{"name": "web", "image": "web:1"}]}}
+    for namespace, replicas in (("shop", 2), ("edge", 1)):
+        api.put("namespaces", namespace)
+        spec = {"replicas": replicas, "selector": {"matchLabels": {"app": "web"}}, "template": template}
+        api.put("deployments", "web", namespace, spec=spec)
+    workloads = {"proxy": {"deployment": "web", "namespace": "edge"}, "app": {"deployment": "web"}}
+    profile = profile_with(
+        workloads=workloads, postgres={}, web={"site": {"url": "http://web", "workloads": list(workloads)}}
+    )
+    findings = findings_by_entry(read_namespace(api.cluster(), "shop"), profile)
+    assert "single-replica" in [finding.code for finding in findings["proxy"]]
+    assert "single-replica" not in [finding.code for finding in findings["app"]]
 
 
 def test_one_kill_does_not_span_namespaces(cluster: FakeCluster) -> None:

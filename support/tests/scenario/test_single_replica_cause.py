@@ -23,8 +23,8 @@ def test_the_only_pod_of_a_website_is_a_cause_of_downtime(workload, pods, codes)
     world = MagicMock(blamed_findings=[])
     world.installation.profile.web = {"notes": SimpleNamespace(workloads=["server"])}
     incident = WorkloadIncident(world, MagicMock(), None)
-    incident.ready_pods_before = {workload: [SimpleNamespace(name=name) for name in pods]}
-    incident.affected_pods = [SimpleNamespace(name="hit")]
+    incident.ready_pods_before = {workload: [SimpleNamespace(namespace="shop", name=name) for name in pods]}
+    incident.affected_pods = [SimpleNamespace(namespace="shop", name="hit")]
     assert [cause.code for cause in incident.explain(MagicMock(), 2)] == codes
     assert [finding.code for finding in world.blamed_findings] == codes
 
