@@ -297,8 +297,10 @@ def check_read_back(checkers: Sequence[Checker], incident: Incident, noun: str, 
     if checkers != EXACTLY_ONCE:  # the step's text does not say what else was checked
         attach_text("What was checked", "\n".join(str(verdict) for _, verdict in run_checkers(read, checkers)))
     complaints = keeps_what_was_confirmed(incident, noun, checkers).complaints(read)
-    if not complaints or incident.traffic.specification.consumers:  # what was consumed in a gap would seem lost
-        require_observed(incident.traffic.run.journal.unobserved)
+    traffic = incident.traffic
+    # What was consumed in a gap, or has expired in it, would seem lost.
+    if not complaints or traffic.specification.consumers or traffic.step_results.data_may_have_expired:
+        require_observed(traffic.run.journal.unobserved)
     if not complaints:
         return Comparison(confirmed_data_phrase(noun), [])
 

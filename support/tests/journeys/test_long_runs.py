@@ -17,14 +17,16 @@ from holdfast.base.errors import Unknown
 from holdfast.checks import served
 from holdfast.checks.watch import endurance, handover, ingress_route
 from holdfast.checks.watch.endurance import keep_measuring
+from holdfast.failover import ledger
 from holdfast.kube import ApiError
 from holdfast.observer.agent import runs, write_budget
-from holdfast.observer.agent.ledger_ids import KEY_TTL_S
+from holdfast.observer.data_lifetime import long_lived_keys
 from holdfast.observer.plan import HttpProbe, ProbePlan
 from holdfast.observer.relay import leg, relay
 from holdfast.observer.relay.plans import rerouted
 from holdfast.scenario.judging.outages import longest_gaps
 from holdfast.scenario.judging.timeline import build_timeline
+from holdfast.stores.redis.keys import lifetime_settings
 from support.tests.controls.control import fake
 from support.tests.fakes.kubelet_fake import real_agent
 from support.tests.journeys.lab import API, WITHIN_S, Cluster, Lab, Scenario, with_action_keys
@@ -200,7 +202,20 @@ def test_a_prolonged_run_lasts_while_it_is_read_but_no_longer_than_its_data(monk
     for clock.now, ends_at in ((800.0, 1700.0), (3600.0, 4000.0)):
         run.extend_deadline()
         assert run._ends_at == ends_at
-    assert runs._longest_run_s("holdfast.stores.redis.probe") < KEY_TTL_S
+    with long_lived_keys():
+        redis = {"kind": "holdfast.stores.redis.probe", **lifetime_settings()}
+    assert 3600 < runs._longest_run_s(redis) < redis["ttl_s"]
+
+
+def test_data_that_may_have_expired_is_not_reported_as_lost(site: Site, monkeypatch: pytest.MonkeyPatch) -> None:
+    command = leg.Leg.command
+    monkeypatch.setattr(leg.Leg, "command", lambda self, action, body: command(self, action, {"until": 0.0, **body}))
+    monkeypatch.setattr(ledger, "find_any_store", lambda *_: None)
+    with keep_measuring(site.scenario.world):
+        wait_until(lambda: site.traffic.run.agent.is_over)
+    monkeypatch.setattr(ledger, "keeps_what_was_confirmed", lambda *_: fake(complaints=lambda _: ["3 missing"]))
+    with pytest.raises(Unknown, match="as long as its test data is kept"):
+        ledger.check_read_back(ledger.EXACTLY_ONCE, fake(traffic=site.traffic, system=None), "cache", fake())
 
 
 def test_a_write_from_before_a_move_is_still_found_lost(site: Site) -> None:

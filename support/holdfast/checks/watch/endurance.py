@@ -66,6 +66,8 @@ def keep_measuring(world: World) -> Iterator[None]:
             if stream.handover.filler:
                 stream.handover.limit_writes(None)
         _await_results(streams)
+        for stream in streams:
+            stream.traffic.step_results.data_may_have_expired = stream.relays[0].has_outlived_its_data
 
 
 def _prolong(world: World, traffic: Traffic) -> _LongTraffic:

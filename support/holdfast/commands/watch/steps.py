@@ -12,6 +12,7 @@ from holdfast.checks.watch.change import measure_change
 from holdfast.commands.watch import plan
 from holdfast.commands.watch.coordinator import ADDRESS_VARIABLE, CoordinatedChange
 from holdfast.failover.base_store import begin_writing, find_any_store
+from holdfast.observer.data_lifetime import long_lived_keys
 from holdfast.profiles.watch import parse_duration
 from holdfast.report.caveats import attach_caveat
 from holdfast.report.redaction import mask_secrets
@@ -52,7 +53,8 @@ def store_is_written_to(context: BehaveContext) -> None:
     world = context.world
     _join_watch(world)
     noun = world.suite.profile.stores[world.subject].noun
-    start_traffic(world, begin_writing(find_any_store(world.installation, noun)))
+    with long_lived_keys():
+        start_traffic(world, begin_writing(find_any_store(world.installation, noun)))
 
 
 @when("the watched change is made")

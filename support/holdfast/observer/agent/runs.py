@@ -70,7 +70,7 @@ class AgentRun:
         self._connections: float = plan.get("connections") or inf
         self._ends_at, self._latest_end = inf, now() + float(plan.get("longest_s", 0.0))
         self._sequences = {probe.name: itertools.count(plan.get("first_seq", 0)) for probe in self._probes}
-        self._data_kept_until = now() + min(_longest_run_s(spec.get("kind", "")) for spec in plan["probes"])
+        self._data_kept_until = now() + min(_longest_run_s(spec) for spec in plan["probes"])
         self._is_prolonged = False
         self._budget: WriteBudget | None = None
         self._filler: Probe | None = None
@@ -545,14 +545,15 @@ def _validate_plan(probes: Sequence[Probe], seconds: float) -> None:
         raise ValueError(f"a probe run must last more than 0 and at most {_LONGEST_RUN_S:g} s, not {seconds:g} s")
 
 
-def _longest_run_s(kind: str) -> float:
-    """Return for how long a probe of this kind may be prolonged.
+def _longest_run_s(spec: Mapping[str, Any]) -> float:
+    """Return for how long this probe may be prolonged.
 
-    A store's test data may expire, which would look like a loss. So its module must state the limit as `LONGEST_RUN_S`.
+    A store's test data may expire, which would look like a loss. So the probe must state its limit.
     """
+    kind = spec.get("kind", "")
     if "." not in kind:
         return _LONGEST_PROLONGED_S
-    return float(store_modules.module_attribute(kind, "LONGEST_RUN_S") or _UNREAD_S)
+    return float(spec.get("longest_run_s") or store_modules.module_attribute(kind, "LONGEST_RUN_S") or _UNREAD_S)
 
 
 def _polling_seconds(plan: Mapping[str, Any]) -> dict[str, float]:

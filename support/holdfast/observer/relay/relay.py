@@ -127,11 +127,9 @@ class Relay:
         return self._stopped_at < inf or (self.current.is_closed and not self.needs_successor)
 
     @property
-    def unobserved(self) -> list[UnobservedPeriod]:
-        """The gaps in the measurement so far."""
-        with self._lock:
-            self._publish_gaps()
-            return sorted(self._gaps.values())
+    def has_outlived_its_data(self) -> bool:
+        """Whether so much time has passed that the first test data may expire before it is read back."""
+        return self._now() >= self._ends_at
 
     def has_results_until(self, moment: float) -> bool:
         """Return whether the journal has been copied up to this time on the runner's clock."""

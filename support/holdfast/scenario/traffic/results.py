@@ -26,6 +26,7 @@ class TrafficResults:
     response_limit_s: float | None = None  # the time that a step has allowed for each response
 
     lost_writes: set[tuple[str, int]] = field(default_factory=set)  # probe and sequence number
+    data_may_have_expired: bool = False  # after a very long measurement; a missing write then proves no loss
     # A queue can be drained only once, so its messages are kept here, by place. None marks an interrupted drain.
     drained: dict[str, list[StoredRow] | None] = field(default_factory=dict)
 

@@ -170,6 +170,7 @@ class ExternalRedis(OutsideStore, RespWorkload, ReportsConnectionLimits):
         reserve = 0 if system.profile.allow.data_loss else memory.RESERVE_BYTES
         target = {"host": with_port(self.address.host, self.address.port), "outside": True}
         settings = {**self.login, **target, "prefix": prefix, "reserve": reserve, "waits": False}
+        settings |= keys.lifetime_settings()
         probe = StoreProbe(writer.PROBE, DIRECT, system.cap_rate(self.rate), ledger, settings)
         leftover_record = keys.record_leftover_keys(system, self.name, prefix)
         run = system.observer.start(ProbePlan([probe], MAX_PROBE_RUN_S))

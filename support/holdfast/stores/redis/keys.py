@@ -13,6 +13,7 @@ from holdfast.base.ownership import owns_value, run_of
 from holdfast.failover.writers import PEER_PROBE_PATTERN
 from holdfast.kube import ApiError
 from holdfast.observer.agent.ledger_ids import KEY_TTL_S
+from holdfast.observer.data_lifetime import key_ttl_s
 from holdfast.observer.leftovers import Leftover, LeftoverCounter
 from holdfast.observer.observer import ObserverError, RespError
 from holdfast.observer.plan import MAX_PROBE_RUN_S
@@ -30,6 +31,7 @@ _LEFTOVER_KIND = "keys of holdfast's writers"
 # A test key ends with the ledger's id, the probe's name and a sequence number.
 _TEST_KEY = re.compile(rf"-[0-9a-f]{{6}}:(copied|beside|kept|{DIRECT}|{PEER_PROBE_PATTERN}):\d{{6}}$")
 _IN_USE_S = MAX_PROBE_RUN_S + 300  # how long after a write its scenario may still read the key back
+_READ_BACK_S = 300  # the writers stop this long before their first key expires
 _SCAN_COUNT = 10_000  # one SCAN of this many keys takes the server a few milliseconds
 _BATCH_SIZE = 500  # keys per MGET or DEL
 
@@ -39,6 +41,11 @@ def key_of(prefix: str, ledger: str, attempt: Attempt) -> str:
     return f"{prefix}{ledger}:{attempt.probe}:{attempt.seq:06d}"
 
 
+def lifetime_settings() -> dict[str, int]:
+    """Return the probe settings for its keys' time to live, and for how long it may therefore run."""
+    return {"ttl_s": key_ttl_s(), "longest_run_s": key_ttl_s() - _READ_BACK_S}
+
+
 def unused_name() -> str:
     """Return a random key name for testing a command, so that the command cannot touch an application's key."""
     return f"tried-{secrets.token_hex(16)}"
@@ -46,9 +53,11 @@ def unused_name() -> str:
 
 def record_leftover_keys(system: Installation, store: str, prefix: str) -> LeftoverCounter:
     """Record that this run may leave test keys behind, and return that record. Call this before the first write."""
-    remedy = "They expire within an hour; `holdfast uninstall` removes them at once."
+    lifetime = "an hour" if key_ttl_s() == KEY_TTL_S else f"{key_ttl_s() // 3600} hours"
+    remedy = f"They expire within {lifetime}; `holdfast uninstall` removes them at once."
+    writing_s = MAX_PROBE_RUN_S if key_ttl_s() == KEY_TTL_S else key_ttl_s()
     keys = Leftover(
-        f'the store "{store}"', _LEFTOVER_KIND, f"{prefix}{system.run}-", remedy, expires_s=MAX_PROBE_RUN_S + KEY_TTL_S
+        f'the store "{store}"', _LEFTOVER_KIND, f"{prefix}{system.run}-", remedy, expires_s=writing_s + key_ttl_s()
     )
     return system.left_data.track(keys, counted=False)
 
@@ -101,7 +110,7 @@ def clean_up(remove: Callable[[], None], store: str, prefix: str, leftover_recor
         reason = explanation_of(error).headline
         attach_caveat(
             f"The test keys that begin with {prefix} could not be deleted, "
-            f"and stay in {the(store)} for up to an hour: {reason}"
+            f"and stay in {the(store)} until they expire: {reason}"
         )
 
 
@@ -118,7 +127,7 @@ def remove_leftover_keys(system: Installation, send: SendCommands, prefix: str) 
             delete(send, keys)
             removed += len(keys)
         else:
-            reason = "a run in another cluster may be using them. They expire within an hour"
+            reason = "a run in another cluster may be using them. They expire by themselves"
             system.left_data.record_kept(f"{len(keys)} keys {prefix}{ledger}:*", reason)
     system.left_data.forget_removed(_LEFTOVER_KIND, 0.0, prefix=prefix)
     return f"{removed} keys {prefix}*" if removed else ""

@@ -48,6 +48,7 @@ class CacheProbe(LedgerProbe):
         self._waits_for_replica = bool(spec.get("waits", True))
         self._reuses_connections = bool(spec.get("keeps"))
         self._idle: list[RedisConnection] = []
+        self._ttl_s = int(spec.get("ttl_s", KEY_TTL_S))
         self._reserve_bytes = int(spec.get("reserve", 0))  # how much of `maxmemory` to leave free
         # An external host is resolved for each connection, and passed by name so that TLS can verify it.
         self._is_external = bool(spec.get("outside"))
@@ -122,7 +123,7 @@ class CacheProbe(LedgerProbe):
         accepted_at = 0.0
         try:
             async with asyncio.timeout_at(deadline):
-                await connection.execute("SET", key, str(self.note(seq)), "EX", str(KEY_TTL_S))
+                await connection.execute("SET", key, str(self.note(seq)), "EX", str(self._ttl_s))
                 accepted_at = time.monotonic()
                 if not master:
                     identify_server = _read_run_id if self._is_external else _read_server_address
@@ -224,5 +225,4 @@ async def look_up_master(
     raise OSError(f"{error_prefix}: {'; '.join(errors)}")
 
 
-LONGEST_RUN_S = KEY_TTL_S - 300.0  # the first key must still be there when it is read back
 PROBE = CacheProbe

@@ -96,6 +96,7 @@ def start_write_probes(system: Installation) -> Traffic:
         endpoint: _target_settings(redis, view, endpoint) for endpoint in redis.entry.ways or [_FALLBACK_ENDPOINT]
     }
     settings = {**redis.login, **_key_settings(redis), "waits": bool(redis.entry.failover)}
+    settings |= test_keys.lifetime_settings()
 
     def build_probe(endpoint: WriteEndpoint, name: str, rate: float) -> StoreProbe:
         return StoreProbe(PROBE, name, rate, ledger, settings | targets[endpoint])
