@@ -39,6 +39,7 @@ from holdfast.scenario.traffic.watch import FULL_RECOVERY_S
 from holdfast.scenario.world import World
 from holdfast.verdicts.attempts import Attempt
 from holdfast.verdicts.downtime import Moment
+from holdfast.verdicts.unobserved import require_observed
 from holdfast.verdicts.verdict import describe_own_failures
 
 _EMPTY_WITHIN_S = 300.0
@@ -256,6 +257,7 @@ def assert_served_throughout(world: World, limit: float) -> None:
     if own_failures:
         raise Unknown(describe_own_failures(own_failures))
     for result in strict:
+        require_observed(result.endpoints[0].measurement.evidence.unobserved)
         result.window.require_enough_requests()
 
 
