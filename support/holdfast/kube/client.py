@@ -115,15 +115,6 @@ class Cluster:
         query = {"labelSelector": labels, "fieldSelector": fields}
         return self._json("GET", kind_of(kind).path(namespace), query).get("items") or []
 
-    def list_cached(self, kind: str, namespace: str | None, not_older_than: str = "") -> tuple[Objects, str]:
-        """Return the objects in a namespace, and the list's resource version, for a caller that polls.
-
-        Pass the previous call's version. The API server then answers from its cache, and never goes back in time.
-        """
-        query = {"resourceVersion": not_older_than, "resourceVersionMatch": "NotOlderThan"} if not_older_than else {}
-        response = self._json("GET", kind_of(kind).path(namespace), query)
-        return response.get("items") or [], response.get("metadata", {}).get("resourceVersion", "")
-
     def create(self, kind: str, body: Json, namespace: str | None = None) -> Json:
         """Create an object and return it. Raises Conflict if it already exists."""
         name = str(body.get("metadata", {}).get("name", ""))

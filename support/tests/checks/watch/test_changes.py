@@ -91,7 +91,9 @@ class Api:
     def send(self, method, path, query, *_):
         assert method == "GET"
         *_, parent, last = path.split("/")
-        self.calls.append((last, query))
+        self.calls.append(last)
+        if "resourceVersion" in query:
+            raise error_for(504, "Timeout", "Too large resource version")
         if self.error:
             raise self.error
         if last == "daemonsets":
@@ -285,12 +287,11 @@ def test_a_hanging_poll_neither_settles_nor_delays_the_end():
     assert recording.log.blind_spots["the namespace shop"].seconds == 20
 
 
-def test_long_lists_are_read_rarely_and_from_the_cache():
+def test_long_lists_are_read_rarely():
     recording = Recording(*(node(f"node-{number}") for number in range(1000)))
     recording.after(45)
-    cached = {"resourceVersion": "7", "resourceVersionMatch": "NotOlderThan"}
-    assert [query for kind, query in recording.api.calls if kind == "nodes"] == [{}, cached, cached]
-    assert recording.api.calls.count(("daemonsets", {})) == 1
+    assert recording.api.calls.count("nodes") == 3
+    assert recording.api.calls.count("daemonsets") == 1
 
 
 def test_memory_stays_flat_while_jobs_come_and_go():

@@ -1,7 +1,6 @@
 """Polls the profile's namespaces and the nodes in the background, and answers whether a change has settled.
 
-It polls because holdfast's roles have no `watch` permission. The lists come from the API server's cache, and the more
-objects they have, the less often they are read.
+It polls because holdfast's roles have no `watch` permission. The longer a list is, the less often it is read.
 """
 
 from __future__ import annotations
@@ -90,7 +89,6 @@ class ChangeRecorder:
         ]
         self._sources = [*self._namespace_sources, _Source("the nodes", self._poll_nodes, _NODE_INTERVAL_S, now)]
         self._nodes: dict[str, NodeState] | None = None  # by uid
-        self._versions: dict[tuple[str, str | None], str] = {}  # by kind and namespace
         self._may_list_daemon_sets = dict.fromkeys(owners, True)
         self._failed_jobs: deque[str] = deque(maxlen=_MAX_FAILED_JOBS)
         self._edited_until = inf
@@ -242,9 +240,8 @@ class ChangeRecorder:
 
     def _list(self, kind: str, namespace: str | None) -> list[Json]:
         """Return the objects of a kind, except for holdfast's own."""
-        # After an error the version is dropped, because a restored API server may never reach it.
-        version = self._versions.pop((kind, namespace), "")
-        bodies, self._versions[kind, namespace] = self._cluster.list_cached(kind, namespace, version)
+        # No resourceVersion: "0" can go back in time, and the cache of a quiet kind may never reach any other.
+        bodies = self._cluster.list(kind, namespace)
         return [body for body in bodies if not MANAGED.items() <= body["metadata"].get("labels", {}).items()]
 
     def _name_of(self, owner: Owner, namespace: str) -> str:
