@@ -256,7 +256,7 @@ class Relay:
         elif kind == "outcome" and "signed_in" in event.get("facts", ()):
             self._newest_sign_in = (event["probe"], event["seq"])
         elif kind in ("begin", "ramped"):
-            self._rates = event.get("planned_rates", event["rates"])
+            self._rates = event.get("planned_rates") or event["rates"]
         elif kind == "braked":
             self._is_braked = True
 
