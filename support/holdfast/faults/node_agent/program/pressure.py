@@ -216,11 +216,9 @@ class MemoryExhaustion(_Pressure):
         self._kills = max(self._kills, (self._own.oom_kills() or 0) - self._kills_before)
 
     def proof(self) -> str:
-        """Return the kernel's count of kills once the container has ended. Raise OSError if it has survived."""
-        assert self._stressor is not None
-        if self._stressor.has_exited() and not _happens_soon(self._has_container_ended):
-            raise OSError(self.doubt or "the OOM killer has not ended the container's main process")
+        """Return the kernel's count of kills once the container has ended. Raise OSError if there was none."""
         if not self._has_container_ended():
+            self.doubt = self.doubt or "the OOM killer has not ended the container's main process"
             return ""
         self._count_kills()
         kills, scope = self._kills, "its cgroup"
