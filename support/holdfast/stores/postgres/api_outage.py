@@ -17,8 +17,8 @@ from holdfast.kube import ApiError, Cluster, Json
 from holdfast.profiles.stores import DATABASE
 from holdfast.scenario.incident import wait_until
 from holdfast.scenario.injection import disturbances
+from holdfast.scenario.judging.blame import attribute_to
 from holdfast.scenario.world import World
-from holdfast.stores.postgres import rules
 from holdfast.stores.postgres.cluster import postgres_of
 
 _AFTERMATH_S = 20.0  # members race for the expired leader lease when the API is back: two of Patroni's default loops
@@ -66,9 +66,8 @@ def cut_off_from_api(world: World, seconds: float) -> Failover:
     incident.missing = "missing after the Kubernetes API was back"
     manager = database.manager if database.entry.failover else None
     read_renewal: Callable[[], str] = getattr(manager, "renewal", str)
-    if manager and read_renewal():  # the leader lease is kept in Kubernetes
-        findings = [finding.of(database.name) for finding in rules.detect_missing_failsafe(manager.settings())]
-        incident.known_downtime_causes = findings
+    find_risks: Callable[[], list[str]] = getattr(manager, "api_outage_risks", list)
+    incident.known_downtime_causes = attribute_to(database.name, find_risks())
 
     members = database.ready_pods()
     names = [pod.name for pod in members]

@@ -26,6 +26,7 @@ class Manager(Protocol):
     These members are optional:
 
     - `renewal()` returns a string that changes whenever the leader lease is renewed.
+    - `api_outage_risks()` returns findings for the settings that stop writes while the Kubernetes API is down.
     - `drops_slot(name)` returns whether the manager drops that replication slot when its member stays down.
     - `keeps_record = False` declares that the manager does not record which member is the primary.
     - `mode_name` is the name of its synchronous replication setting, for messages.

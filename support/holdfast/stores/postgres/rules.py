@@ -69,23 +69,6 @@ def detect_weak_replication(postgresql: Mapping[str, Any], *, synchronous: bool)
         yield EARLY_COMMIT_FINDING
 
 
-# --- A primary that depends on the Kubernetes API ---
-
-NO_FAILSAFE = Rule(
-    "patroni-no-failsafe",
-    summary="Patroni demotes the primary when it cannot reach the Kubernetes API",
-    fix="Set `failsafe_mode: true` in Patroni's dynamic configuration. It needs Patroni 3.0 or later.",
-    promises=("PG-118",),
-    fix_keeps_pods=True,
-)
-
-
-def detect_missing_failsafe(config: Mapping[str, Any]) -> Iterator[Finding]:
-    """Yield a finding unless Patroni's configuration has `failsafe_mode`. Call it only if the DCS is Kubernetes."""
-    if str(config.get("failsafe_mode")).lower() not in ("on", "true", "yes", "1"):
-        yield NO_FAILSAFE.found("failsafe_mode is off: Patroni demotes the primary when the Kubernetes API is down")
-
-
 # --- Commits that are confirmed too early ---
 
 EARLY_COMMIT = Rule(

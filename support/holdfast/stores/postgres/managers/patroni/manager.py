@@ -13,9 +13,11 @@ from holdfast.clients.http import HttpResponse
 from holdfast.failover.access import Access, access_denied
 from holdfast.failover.store import Store
 from holdfast.faults.base import Fault
+from holdfast.findings.finding import Finding
 from holdfast.kube import Json, NotFound
 from holdfast.scenario.platform.installation import ClientTimeouts
 from holdfast.scenario.platform.workloads import Pod
+from holdfast.stores.postgres.managers.patroni.rules import detect_missing_failsafe
 from holdfast.stores.postgres.managers.patroni.section import PatroniSection
 from holdfast.stores.postgres.managers.patroni.switchover import PatroniSwitchover, PatroniSwitchoverRequest
 from holdfast.stores.postgres.settings import FailoverSettings, failover_settings
@@ -56,6 +58,10 @@ class Patroni:
     def renewal(self) -> str:
         """Return when the leader lease was last renewed, or an empty string if the DCS is not Kubernetes."""
         return self._read_annotation("", "renewTime")
+
+    def api_outage_risks(self) -> list[Finding]:
+        """Return the settings that stop writes while the Kubernetes API is down. Another DCS does not need that API."""
+        return list(detect_missing_failsafe(self.settings())) if self.renewal() else []
 
     def synchronous(self) -> str | None:
         """Return the names of the synchronous replicas, separated by commas."""

@@ -1,4 +1,4 @@
-"""How the general and the PostgreSQL rules are detected and fixed in Patroni's dynamic configuration.
+"""The findings in Patroni's dynamic configuration, and their fixes.
 
 None of these fixes needs a restart.
 """
@@ -34,11 +34,26 @@ _FAILSAFE = (
 _FAST_TIMEOUTS = {"ttl": 20, "loop_wait": 2, "retry_timeout": 8}
 
 
+NO_FAILSAFE = Rule(
+    "patroni-no-failsafe",
+    summary="Patroni demotes the primary when it cannot reach the Kubernetes API",
+    fix="Set `failsafe_mode: true` in Patroni's dynamic configuration. It needs Patroni 3.0 or later.",
+    promises=("PG-118",),
+    fix_keeps_pods=True,
+)
+
+
+def detect_missing_failsafe(config: Mapping[str, Any]) -> Iterator[Finding]:
+    """Yield a finding unless Patroni's configuration has `failsafe_mode`. Call it only if the DCS is Kubernetes."""
+    if str(config.get("failsafe_mode")).lower() not in ("on", "true", "yes", "1"):
+        yield NO_FAILSAFE.found("failsafe_mode is off: Patroni demotes the primary when the Kubernetes API is down")
+
+
 def check_configuration(size: int, config: Mapping[str, Any]) -> Iterator[Finding]:
     """Yield the findings in Patroni's dynamic configuration, which is kept in Kubernetes."""
     if config.get("pause"):
         yield rules.PAUSED_FINDING
-    yield from rules.detect_missing_failsafe(config)
+    yield from detect_missing_failsafe(config)
     if size <= 1:
         return
     settings = failover_settings(config, ClientTimeouts())
@@ -69,7 +84,7 @@ def fixes_for(workload: DeclaredWorkload, server: Json, scope: str, role: Mappin
         rules.ASYNCHRONOUS: fixes.make_synchronous,
         rules.WRITES_REACH_REPLICAS: fixes.select_only_primary,
         general.SLOW_FAILOVER: fixes.shorten_failover,
-        rules.NO_FAILSAFE: fixes.enable_failsafe,
+        NO_FAILSAFE: fixes.enable_failsafe,
         general.PAUSED: fixes.resume,
     }
 
@@ -87,7 +102,7 @@ class _Fixes:
         return [self._set_options(rules.ASYNCHRONOUS, _SYNCHRONOUS, {"synchronous_mode": True})]
 
     def enable_failsafe(self, _: Finding) -> list[Change]:
-        return [self._set_options(rules.NO_FAILSAFE, _FAILSAFE, {"failsafe_mode": True})]
+        return [self._set_options(NO_FAILSAFE, _FAILSAFE, {"failsafe_mode": True})]
 
     def shorten_failover(self, _: Finding) -> list[Change]:
         return [self._set_options(general.SLOW_FAILOVER, _SHORTER_FAILOVER, _FAST_TIMEOUTS)]
