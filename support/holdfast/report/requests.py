@@ -18,9 +18,17 @@ class RequestFigures:
 
     sent: int
     failed: int
+    failed_at_full_rate: int = 0  # an estimate that includes the requests which a slowed observer has left out
     p50_s: float | None = None
     p95_s: float | None = None
     p99_s: float | None = None
+
+    def describe_failures(self) -> str:
+        """Describe the failed requests, such as "3 of 1,200"."""
+        counts = f"{self.failed:,} of {self.sent:,}"
+        if self.failed_at_full_rate > self.failed:
+            return f"{counts} (about {self.failed_at_full_rate:,} at the full rate)"
+        return counts
 
     def describe_latency(self) -> str:
         """Describe the percentiles, such as "p50 12 ms, p95 40 ms, p99 85 ms"."""

@@ -22,7 +22,7 @@ def watch_figures(run: RunReport) -> dict[str, dict[str, str]]:
             values = (
                 verdict_label(check.verdict),
                 _describe_downtime(check),
-                f"{check.requests.failed:,} of {check.requests.sent:,}",
+                check.requests.describe_failures(),
                 check.requests.describe_latency(),
                 describe_lost_writes(check.writes) if check.writes else "not checked",
             )

@@ -180,7 +180,7 @@ def _await_settlement(
 def assert_deployment_complete(world: World, limit: float) -> None:
     """Raise Broken unless holdfast's rollout, or else what the team's command started, was complete in time."""
     result = world.things.find(ChangeResult)
-    if result is None or world.things.find(rollout.Release):
+    if result is None or world.things.find(rollout.Release) is not None:
         rollout.assert_rollout_complete(world, limit)
     elif result.seconds > limit:
         headline = f"The deployment was still under way after {result.seconds:.0f} s. The limit is {limit:g} s."

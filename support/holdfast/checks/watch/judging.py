@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import replace
@@ -74,7 +75,7 @@ def assert_downtime(world: World, limit: float | None) -> None:
     def explain(outage: PublishedOutage) -> Explanation:
         downtime = describe_outage(replace(outage, promised=None))
         headline = f"At {traffic.specification.target}, {downtime}. The limit on downtime is {limit:g} s."
-        return Explanation(headline, causes=statistics.causes, observations=statistics.errors[:_MAX_ERRORS_SHOWN])
+        return Explanation(headline, causes=statistics.causes, observations=_error_lines(statistics))
 
     for outage in outages:
         if verdict_of_bounds(outage) != "broken":
@@ -104,19 +105,21 @@ def assert_failed_requests(world: World, limit: str) -> None:
     steady = served.collect_statistics(world)
     statistics = steady.all_requests
     percentiles = [round(steady.latency_percentile(share), 4) for share in (50, 95, 99) if steady.latencies]
-    RequestFigures(statistics.requests, statistics.failed, *percentiles).attach()
+    unsent_failures, _ = steady.unsent  # the observer slows down during an outage
+    at_full_rate = max(statistics.failed, round(steady.failed + unsent_failures))
+    RequestFigures(statistics.requests, statistics.failed, at_full_rate, *percentiles).attach()
     if not limit:
         return
     with _unless_locked_out(world):
         if limit.endswith("%"):
             failed_requests.assert_error_rate(world, Decimal(limit.removesuffix("%")))
         else:
-            _assert_failure_count(world, statistics, int(limit))
+            _assert_failure_count(world, statistics, at_full_rate, int(limit))
     if any(outage.most is None for outage in unreported_outages(world.traffic)):
         raise Unknown("Requests were still failing when the measurement ended, so their final number is not known.")
 
 
-def _assert_failure_count(world: World, statistics: served.RequestStatistics, limit: int) -> None:
+def _assert_failure_count(world: World, statistics: served.RequestStatistics, at_full_rate: int, limit: int) -> None:
     if statistics.failed > limit:
         others = statistics.without_self_inflicted
         if others and others.failed <= limit:
@@ -125,8 +128,20 @@ def _assert_failure_count(world: World, statistics: served.RequestStatistics, li
         headline = (
             f"{statistics.failed:,} of {statistics.requests:,} requests to {target} failed. The limit is {limit}."
         )
-        raise Broken(Explanation(headline, causes=statistics.causes, observations=statistics.errors))
-    _require_evidence(world, statistics, tolerated_gap_s=inf if statistics.worst_case.failed <= limit else 0.0)
+        raise Broken(Explanation(headline, causes=statistics.causes, observations=_error_lines(statistics)))
+    if at_full_rate > limit:
+        headline = (
+            f"{statistics.failed:,} requests failed, but holdfast had lowered its rate meanwhile. "
+            f"At the full rate it would have been about {at_full_rate:,}. The limit is {limit}."
+        )
+        raise Unknown(Explanation(headline, remedies=["Limit the downtime, or the share of failed requests."]))
+    worst_case = at_full_rate + statistics.worst_case.failed - statistics.failed
+    _require_evidence(world, statistics, tolerated_gap_s=inf if worst_case <= limit else 0.0)
+
+
+def _error_lines(statistics: served.RequestStatistics) -> list[str]:
+    """Return the most frequent errors, each on one line and without the markup of an error page."""
+    return [" ".join(re.sub(r"<[!/\w][^>]*>?", " ", error).split()) for error in statistics.errors[:_MAX_ERRORS_SHOWN]]
 
 
 def assert_latency(world: World, limit: float) -> None:

@@ -83,6 +83,15 @@ def test_a_website_that_is_down_at_the_end_never_passes(limit: str) -> None:
     assert verdict(judging.assert_failed_requests, watched(range(990, 1000)), limit) == "inconclusive"
 
 
+def test_a_count_is_not_kept_because_the_observer_slowed_down() -> None:
+    world = watched(range(300, 308))
+    for attempt in world.traffic.run.journal.attempts()[300:308]:
+        attempt.weight = 5.0
+
+    assert verdict(judging.assert_failed_requests, world, "39") == "inconclusive"
+    assert verdict(judging.assert_failed_requests, world, "40") == "kept"
+
+
 def test_latency() -> None:
     assert verdict(judging.assert_latency, watched(), 0.5) == "kept"
     assert verdict(judging.assert_latency, watched(stalled=range(300, 400)), 0.5) == "broken"
