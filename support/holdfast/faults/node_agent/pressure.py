@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from typing import ClassVar
 
-from hamcrest import equal_to, is_not
+from hamcrest import matches_regexp
 
 from holdfast.base.errors import Skipped
 from holdfast.base.waiting import Deadline
@@ -89,4 +89,4 @@ class MemoryExhausted(_LimitUsedUp):
             return "the kubelet has restarted it" if was_restarted else ""
 
         reason = f"The kubelet must report the end of {self.target}"
-        return wait_for_evidence(describe_termination, is_not(equal_to("")), within, reason)
+        return wait_for_evidence(describe_termination, matches_regexp(".+"), within, reason)
