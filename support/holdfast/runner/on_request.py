@@ -16,7 +16,7 @@ from holdfast.base.feature_files import features_of, features_that_may_run
 from holdfast.base.paths import is_user_feature
 from holdfast.profiles import Profile
 from holdfast.runner.feature_targets import target_of_feature
-from holdfast.runner.order import selected_scenarios
+from holdfast.runner.order import is_scenario_selected
 from holdfast.runner.reading import tag_syntax
 from holdfast.runner.tags import promise_ids, tags_in
 
@@ -27,7 +27,11 @@ REASON = "they run only if `also_promises` in the profile or --tags names them"
 def is_left_out(scenario: Any, requested: Collection[str]) -> bool:
     """Return whether a scenario runs only on request, and none of its promises is among the requested ids."""
     tags = set(map(str, scenario.effective_tags))
-    return TAG in tags and not is_user_feature(scenario.filename) and tags.isdisjoint(requested)
+    if TAG not in tags or not tags.isdisjoint(requested):
+        return False
+    if is_user_feature(scenario.filename):  # the tag may be the team's own, unless this is a copy of a shipped scenario
+        return not tags.isdisjoint(promises_on_request())
+    return True
 
 
 def promises_on_request() -> set[str]:
@@ -35,7 +39,7 @@ def promises_on_request() -> set[str]:
     ids: set[str] = set()
     for _, feature in features_of():
         for scenario in feature.walk_scenarios():
-            if is_left_out(scenario, ()):
+            if TAG in scenario.effective_tags and not is_user_feature(scenario.filename):
                 ids.update(promise_ids(map(str, scenario.effective_tags)))
     return ids
 
@@ -49,16 +53,17 @@ def deselect_unrequested(features: Iterable[Any], profiles: Mapping[str, Profile
         return []
     features = list(features)
     selected_ids = _ids_named_by(config)
-    if selected_ids:
-        selected_ids -= _team_tags(features)
+    shipped_ids = selected_ids - _team_tags(features) if selected_ids else set()
     left_out: set[str] = set()
-    for scenario in list(selected_scenarios(features, config)):
-        profile = profiles.get(target_of_feature(scenario.feature).profile)
-        listed_ids = profile.also_promises if profile else []
-        if is_left_out(scenario, {*selected_ids, *listed_ids}):
-            scenario.mark_skipped()
-            if profile:
-                left_out.update(promise_ids(map(str, scenario.effective_tags)))
+    for feature in features:
+        profile = profiles.get(target_of_feature(feature).profile)
+        requested = set(profile.also_promises if profile else [])
+        requested |= selected_ids if is_user_feature(feature.filename) else shipped_ids
+        for scenario in feature.walk_scenarios():  # also those not selected now: a team's hook may change the selection
+            if is_left_out(scenario, requested):
+                if profile and is_scenario_selected(scenario, config):
+                    left_out.update(promise_ids(map(str, scenario.effective_tags)))
+                scenario.mark_skipped()
     return sorted(left_out)
 
 

@@ -53,7 +53,7 @@ def test_the_key_counts_only_for_its_own_profile_and_tags_still_narrow(tmp_path)
 
 
 def test_a_team_that_uses_the_id_keeps_its_selection(tmp_path):
-    text = "Feature: Ours\n  @WB-117 @on-request\n  Scenario: Ours\n    Then it works\n"
+    text = "Feature: Ours\n  @WB-117\n  Scenario: Ours\n    Then it works\n"
     ours = parse_feature(text, filename=str(tmp_path / "ours.feature"))
     assert [scenario.name for scenario in selected(["--tags", "@WB-117"], team_features=[ours])] == ["Ours"]
 
@@ -78,3 +78,25 @@ def test_a_run_is_complete_without_the_promises_that_nobody_asked_for(tmp_path, 
     monkeypatch.setattr(conclusion, "read_results", lambda _: [result])
     judged = {promise.id for promise in conclusion.read_run_verdict(tmp_path).judged}
     assert judged & {"WB-113", "WB-117"} == {"WB-113", ran}
+
+
+@pytest.mark.parametrize(("tags", "count"), [("@disruptive", 0), ("@WB-117", 1)])
+def test_a_copy_of_the_shipped_file_also_runs_only_on_request(tmp_path, tags, count):
+    text = (shipped_dir() / "features/web/cluster_upgrade.feature").read_text()
+    copied = parse_feature(text, filename=str(tmp_path / "features/web/cluster_upgrade.feature"))
+    assert len(selected(["--tags", tags], team_features=[copied])) == count
+
+
+def test_a_team_that_uses_the_tag_keeps_its_scenarios(tmp_path):
+    text = "Feature: Ours\n  @OUR-1 @on-request\n  Scenario: Ours\n    Then it works\n"
+    ours = parse_feature(text, filename=str(tmp_path / "ours.feature"))
+    assert [scenario.name for scenario in selected(["--no-color"], team_features=[ours])] == ["Ours"]
+
+
+def test_a_hook_that_widens_the_selection_does_not_reach_it():
+    profiles = {"notes": load_profile("notes")}
+    features = expand_for_targets([read(shipped_dir() / "features/web/cluster_upgrade.feature", None)], profiles)
+    assert (
+        on_request.deselect_unrequested(features, profiles, Configuration(["--tags=@smoke"], load_config=False)) == []
+    )
+    assert list(selected_scenarios(features, Configuration(["--no-color"], load_config=False))) == []
