@@ -8,6 +8,7 @@ import pytest
 
 from holdfast.base.errors import Skipped, Unknown
 from holdfast.kube import ApiError
+from holdfast.scenario.guards.pod_data.effects import may_restart
 from holdfast.stores.postgres import api_outage
 from holdfast.stores.postgres.managers.patroni.rules import check_configuration
 from support.tests.fakes.faults_fakes import FakeCluster
@@ -41,3 +42,34 @@ def test_a_lease_that_is_renewed_shows_that_the_fault_has_missed(monkeypatch, la
 def test_patroni_without_failsafe_mode_is_a_finding(size, value, found):
     codes = [finding.code for finding in check_configuration(size, {"failsafe_mode": value})]
     assert ("patroni-no-failsafe" in codes) is found
+
+
+def fault_for(monkeypatch, container, renewal=""):
+    """Return the fault that the step injects into a database with this container, and the pod."""
+    pod = {"spec": {"containers": [{"name": "postgres", **container}]}}
+    database = mock.MagicMock(**{"entry.container": "postgres", "manager.renewal.return_value": renewal})
+    database.system.parts.pod_objects.return_value = [pod]
+    monkeypatch.setattr(api_outage, "postgres_of", lambda _: database)
+    monkeypatch.setattr(api_outage, "api_endpoints", lambda _: [("10.96.0.1", 443)])
+    for name in ("disturbances", "replace", "prepare_failover", "wait_until"):
+        monkeypatch.setattr(api_outage, name, mock.MagicMock())
+    return api_outage.cut_off_from_api(mock.Mock(), 60.0).strike.call_args.args[0], pod
+
+
+@pytest.mark.parametrize(
+    ("host", "renewal", "is_skipped"),
+    [
+        ("api.example.org", "", True),
+        ("api.example.org", "10:00:00", False),
+        ("10.96.0.1", "", False),
+        ("kubernetes.default.svc", "", False),
+    ],
+)
+def test_another_address_of_the_api_needs_a_lease_as_proof(monkeypatch, host, renewal, is_skipped):
+    with pytest.raises(Skipped, match="KUBERNETES_SERVICE_HOST") if is_skipped else nullcontext():
+        fault_for(monkeypatch, {"env": [{"name": "KUBERNETES_SERVICE_HOST", "value": host}]}, renewal)
+
+
+def test_the_data_guard_expects_a_liveness_probe_to_fail_without_the_api(monkeypatch):
+    fault, pod = fault_for(monkeypatch, {"livenessProbe": {"httpGet": {"port": 8000}}})
+    assert may_restart(fault, pod, "postgres")

@@ -5,7 +5,7 @@ The members still reach each other and their clients. The API server itself is n
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from dataclasses import replace
 
 from holdfast.base.errors import Skipped, Unknown
@@ -68,16 +68,35 @@ def cut_off_from_api(world: World, seconds: float) -> Failover:
     read_renewal: Callable[[], str] = getattr(manager, "renewal", str)
     find_risks: Callable[[], list[str]] = getattr(manager, "api_outage_risks", list)
     incident.known_downtime_causes = attribute_to(database.name, find_risks())
+    if not read_renewal():  # no lease would show that the fault has missed
+        for pod_object in system.parts.pod_objects(database.name):
+            _require_known_api_host(pod_object, database.entry.container, endpoints)
 
     members = database.ready_pods()
     names = [pod.name for pod in members]
     description = "cut off from the Kubernetes API"
     fault = PodsCutOff(settings, system.namespace, names, seconds, description, packet_rules, endpoints)
+    fault.probed = False  # for the data guard: a liveness probe that needs the API fails, and restarts every member
     incident.strike(fault, hit=members)
     require_lease_not_renewed(world, read_renewal, incident.at + seconds)
     incident.await_end()
     wait_until(world, SYSTEM_CLOCK.now() + _AFTERMATH_S, "The wait after the API's return did not finish")
     return incident
+
+
+def _require_known_api_host(pod: Json, container: str, endpoints: Sequence[tuple[str, int]]) -> None:
+    """Raise Skipped if the container is told to reach the API at another address, as some providers' webhooks do."""
+    addresses = {address for address, _ in endpoints}
+    for spec in pod["spec"]["containers"]:
+        variables = {variable["name"]: variable.get("value", "") for variable in spec.get("env", [])}
+        host = variables.get("KUBERNETES_SERVICE_HOST")
+        if spec["name"] != container or host is None:
+            continue
+        if host not in addresses and not host.startswith("kubernetes.default"):
+            raise Skipped(
+                "the database's pods set their own KUBERNETES_SERVICE_HOST, "
+                "and holdfast blocks only the addresses of the Service default/kubernetes"
+            )
 
 
 def require_lease_not_renewed(world: World, read_renewal: Callable[[], str], fault_ends_at: float) -> None:
