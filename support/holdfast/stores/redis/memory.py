@@ -85,12 +85,14 @@ def infer_write_error(memory: RedisMemory) -> RedisMemory:
 def read_memory(redis: Redis) -> list[RedisMemory]:
     """Return the memory statistics of every ready server, and test whether the master accepts a new key.
 
-    The test write is skipped if it could evict a key.
+    The test write is skipped if it could evict a key, or if the cache is in another namespace and lacks the opt-in.
     """
     master = redis.view().master
     if master is None:
         raise Unknown("the cache has no master, so holdfast cannot test whether it accepts new keys")
     usages = [memory_from_info(pod.name, _read_info(redis, pod)) for pod in redis.ready_pods()]
+    if redis.entry.kubernetes_namespace and redis.system.profile.why_no_test_data_in(redis.name):
+        return [infer_write_error(usage) for usage in usages]
     write_error = "" if any(usage.is_about_to_evict for usage in usages) else _try_write(redis, master.pod)
     return [replace(usage, write_error=write_error) if usage.server == master.pod.name else usage for usage in usages]
 
