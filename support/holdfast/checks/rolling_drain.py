@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
 from dataclasses import dataclass, field, replace
 from math import inf, nextafter
 
@@ -37,7 +38,7 @@ from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import Workload, all_pods
 from holdfast.scenario.traffic.watch import FULL_RECOVERY_S
 from holdfast.scenario.world import World
-from holdfast.verdicts.attempts import Attempt
+from holdfast.verdicts.attempts import Attempt, Journal
 from holdfast.verdicts.downtime import Moment
 from holdfast.verdicts.unobserved import require_observed
 from holdfast.verdicts.verdict import describe_own_failures
@@ -74,6 +75,11 @@ class RollingDrain(LostFailureDomain):
 
     results: list[DrainResult] = field(default_factory=list, kw_only=True)
 
+    @property
+    def requests_count_from(self) -> float:
+        """The start of the first drain."""
+        return self.results[0].endpoints[0].fault if self.results else self.fault_started_at
+
     def judge(
         self,
         limit: float,
@@ -84,7 +90,8 @@ class RollingDrain(LostFailureDomain):
     ) -> ExplainedVerdict:
         """Return whether the downtime during each drain was at most `limit` seconds."""
         if since is not None:
-            return LostFailureDomain.judge(self, limit, since, causes, figures, after)
+            with _ignoring_failures_of(self.results[:-1], self.traffic.run.journal):
+                return LostFailureDomain.judge(self, limit, since, causes, figures, after)
         needed = self.traffic.specification.min_successes
         verdicts = []
         for result in self.results:
@@ -100,6 +107,19 @@ class RollingDrain(LostFailureDomain):
         worst = min(verdicts, key=lambda judged: (judged.verdict.kind != "broken", judged.verdict.kept))
         record_causes(self.world, worst.causes)
         return worst
+
+
+@contextmanager
+def _ignoring_failures_of(earlier: Sequence[DrainResult], journal: Journal) -> Iterator[None]:
+    """Treat the failures of earlier drains as part of the warm-up, but only while a later drain is measured."""
+    original = journal.warm_up_ended_at
+    for result in earlier:
+        if result.failures:
+            journal.warm_up_ended_at = nextafter(max(failure.start for failure in result.failures), inf)
+    try:
+        yield
+    finally:
+        journal.warm_up_ended_at = original
 
 
 def nodes_to_drain(system: Installation) -> list[str]:
@@ -125,6 +145,7 @@ def drain_in_turn(world: World) -> RollingDrain:
         raise Skipped(reason)
     injector(world)  # waits until all pods are ready
     nodes = nodes_to_drain(system)
+    _require_opt_ins_for(system, nodes)
     traffic = world.traffic
     # A rate that all pods can take may overload the remaining ones.
     traffic.specification = replace(traffic.specification, dense_during_fault=False, continues_after_verdict=True)
@@ -136,15 +157,29 @@ def drain_in_turn(world: World) -> RollingDrain:
             if node not in nodes_to_drain(system):  # an autoscaler has removed its pods meanwhile
                 continue
             try:
-                with keep_measuring(world):  # the drains may outlast the traffic's usual lifetime
+                # The drains may outlast the traffic's usual lifetime.
+                with keep_measuring(world), _ignoring_failures_of(results, traffic.run.journal):
                     results.append(_drain_and_recover(RollingDrain(world, traffic, None, results=results), node))
             except Broken as error:
                 raise _stopped_at(node, nodes[index + 1 :], error) from error
+            except Skipped as error:
+                if failed := sum(len(result.failures) for result in results):  # a skip would hide them
+                    prefix = f"{counted(failed, 'request')} failed in earlier drains, and {node} could not be drained: "
+                    raise Unknown(error.explanation.prefixed(prefix)) from error
+                raise
     finally:
         _attach_results(results)
     if not results:
         raise Skipped("no worker node runs a pod of the profile that a drain would evict")
     return RollingDrain.of(world)
+
+
+def _require_opt_ins_for(system: Installation, nodes: Sequence[str]) -> None:
+    """Raise Skipped before the first drain if any of them would reach another namespace without its opt-in."""
+    for name in system.profile.entries:
+        reason = system.profile.why_no_faults_on(name)
+        if reason and any(pod.node in nodes for pod in system.parts.pods(name)):
+            raise Skipped(reason)
 
 
 def _drain_and_recover(incident: RollingDrain, node: str) -> DrainResult:
@@ -172,8 +207,6 @@ def _drain_and_recover(incident: RollingDrain, node: str) -> DrainResult:
 
     endpoints = [incident.measure_endpoint(probe, inf) for probe in traffic.endpoint_probes]
     failures = _failures_at(endpoints)
-    if failures:  # the next drain is measured against the successes that followed
-        traffic.run.journal.warm_up_ended_at = nextafter(max(failure.start for failure in failures), inf)
     errors = {f"status {failure.status}: {failure.error}" for failure in failures}
     causes = causes_of_errors(world, errors, [traffic.run.to_suite_time(failure.end) for failure in failures])
     window = measure_window(traffic, endpoints[0].attempts, incident.fault_started_at, uncordoned_at)

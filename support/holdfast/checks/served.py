@@ -168,14 +168,15 @@ def _fault_statistics(incident: Incident) -> RequestStatistics:
     causes: Sequence[str] = ()
     if isinstance(incident, Failover) and incident.noun == CACHE and _has_application(incident):
         causes = find_pods_out_of_service(incident).complaints()
-    if any(attempt.failed and attempt.end >= incident.fault_started_at for attempt in attempts):
+    since = incident.requests_count_from
+    if any(attempt.failed and attempt.end >= since for attempt in attempts):
         causes = [*causes, *incident.blame_known_causes()]
     steady = [attempt for attempt in attempts if attempt.extra != "dense"]
 
     def count() -> RequestStatistics:
-        statistics = statistics_of(traffic, steady, incident.fault_started_at, needed, causes)
-        with_dense = statistics_of(traffic, attempts, incident.fault_started_at, needed, causes)
-        return replace(with_gaps(statistics, traffic, incident.fault_started_at), with_dense=with_dense, recount=count)
+        statistics = statistics_of(traffic, steady, since, needed, causes)
+        with_dense = statistics_of(traffic, attempts, since, needed, causes)
+        return replace(with_gaps(statistics, traffic, since), with_dense=with_dense, recount=count)
 
     return count()
 

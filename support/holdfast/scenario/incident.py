@@ -231,6 +231,11 @@ class Incident:
         return self.traffic.run.marks[self.injection.before]
 
     @property
+    def requests_count_from(self) -> float:
+        """The time from which requests count towards an error rate."""
+        return self.fault_started_at
+
+    @property
     def injected_at(self) -> float:
         """The time just after the fault was injected."""
         return self.traffic.run.marks.get(self.injection.after, self.fault_started_at)

@@ -7,11 +7,12 @@ import pytest
 
 from holdfast.base.errors import Broken, Skipped, Unknown
 from holdfast.base.waiting import SYSTEM_CLOCK
-from holdfast.checks import maintenance, rolling_drain
+from holdfast.checks import maintenance, rolling_drain, served
 from holdfast.checks.workloads.fault_window import FaultWindow
 from holdfast.faults import drain
 from holdfast.observer.placement import CONTROL_PLANE
 from holdfast.scenario.injection.injector import Injector, injector
+from holdfast.scenario.judging.outages import longest_gaps
 from support.tests.checks.test_disturbances import SITE, cloud, drainable, scenario  # noqa: F401
 from support.tests.checks.web.test_any_website import SPACE, watch
 from support.tests.controls.customers import attempts, journal
@@ -113,3 +114,46 @@ def test_a_good_last_drain_does_not_hide_the_first(scenario, first, error):
     with pytest.raises(error) if error else nullcontext():
         rolling_drain.assert_served_throughout(world, 30.0)
     assert world.incident.judge(1.0).verdict.kept is (len(first().failures) <= 1)
+
+
+@pytest.fixture
+def bad_first_drain(world, cloud):
+    """The website is down for 10 seconds in the first drain, and not at all in the second."""
+    run, waits = world.traffic.run, world.traffic.cordons_while_waiting
+    run.journal = journal(attempts("looks", 10.0, since=31.0))
+    run.mark = lambda name: run.marks.setdefault(name, 30.0 if len(waits) < 2 else 80.0)
+    settle = world.traffic.settle
+
+    def settle_before_next_drain(*arguments):
+        settle(*arguments)
+        if len(waits) <= 2:
+            world.traffic.fault_watch.settled_until = 75.0
+
+    world.traffic.settle = settle_before_next_drain
+    return world
+
+
+def test_an_outage_in_an_earlier_drain_stays_visible_to_other_steps_and_the_report(bad_first_drain):
+    incident = rolling_drain.drain_in_turn(bad_first_drain)
+    assert not incident.results[1].endpoints[0].measurement.evidence.failed_before
+    gap = longest_gaps(incident.traffic, 30.0)["looks"]
+    assert (gap.lower, gap.upper) == pytest.approx((10.0, 10.0), abs=0.5)
+
+
+def test_failures_of_an_earlier_drain_count_after_a_step_has_stopped_the_traffic(bad_first_drain):
+    incident = rolling_drain.drain_in_turn(bad_first_drain)
+    incident.traffic.running_probes.final_journal = incident.traffic.run.journal
+    assert served.collect_statistics(bad_first_drain).failed == len(incident.results[0].failures) > 0
+
+
+def test_a_later_node_that_may_not_be_drained_does_not_turn_failures_into_a_skip(bad_first_drain, monkeypatch):
+    drain_node = maintenance.drain_node
+
+    def drain_only_the_first(incident, node):
+        if node == "two":
+            raise Skipped("a store would lose its quorum")
+        return drain_node(incident, node)
+
+    monkeypatch.setattr(maintenance, "drain_node", drain_only_the_first)
+    with pytest.raises(Unknown, match=r"requests failed .* quorum"):
+        rolling_drain.drain_in_turn(bad_first_drain)

@@ -12,6 +12,7 @@ import yaml
 from pydantic import ValidationError
 
 from holdfast.base.errors import Refusal, Skipped
+from holdfast.checks import rolling_drain
 from holdfast.commands.profile_check.fault_plan.mechanisms import Mechanisms
 from holdfast.discovery.namespace import read_namespace
 from holdfast.discovery.profile_findings import findings_by_entry
@@ -37,6 +38,7 @@ from holdfast.scenario.injection.hits import Hit, Whom
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import PodLoss, Workload, simultaneous_loss
 from holdfast.scenario.world import World
+from holdfast.stores.redis.memory import read_memory
 from support.tests.fakes.faults_fakes import FakeCluster, Sweep, ready_pod, shop
 from support.tests.fakes.nodes_fake import Nodes
 
@@ -244,3 +246,20 @@ def test_a_plugins_own_key_of_that_name_keeps_its_meaning() -> None:
         namespace: str = "keys"
 
     assert Prefixed.model_validate({"statefulset": "db"}).kubernetes_namespace == ""
+
+
+def test_a_series_of_drains_does_not_begin_if_it_would_reach_a_store_without_its_opt_in(cluster, monkeypatch):
+    for name in ("two", "three"):
+        cluster.put("nodes", {"metadata": {"name": name}})
+    monkeypatch.setattr(rolling_drain, "why_no_drain", lambda *_: "")
+    monkeypatch.setattr(rolling_drain, "injector", lambda _: None)
+    with pytest.raises(Skipped, match="data/db"):
+        rolling_drain.drain_in_turn(world_of(cluster, profile_with()))
+
+
+@pytest.mark.parametrize(("opt_in", "commands"), [({}, ["INFO"]), (AGREED, ["INFO", "SET"])])
+def test_the_check_of_a_shared_cache_writes_a_key_only_with_the_opt_in(opt_in, commands):
+    redis = mock.Mock(**{"send_to_server.return_value": ["used_memory:1"], "ready_pods.return_value": [mock.Mock()]})
+    redis.name, redis.system.profile = "orders", profile_with(allow={"test_data": opt_in})
+    read_memory(redis)
+    assert [call.args[1][0] for call in redis.send_to_server.call_args_list] == commands
