@@ -5,7 +5,7 @@ Feature: A database that cannot reach Kubernetes
   are not affected by that. But many databases use the API to agree on their primary, and
   stop accepting writes without it, although all their servers are healthy.
 
-  Rule: An outage of the Kubernetes API does not become an outage of the database
+  Rule: A database keeps working when all its servers lose access to the Kubernetes API
 
     @PG-118 @disruptive @needs.node_agent @needs.destructive
     Scenario: The database keeps accepting writes while it cannot reach the Kubernetes API

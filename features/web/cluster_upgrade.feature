@@ -2,8 +2,8 @@
 Feature: A website during a cluster upgrade
 
   Several times a year, every node of the cluster is upgraded. One node after another
-  is drained: its pods are moved to other nodes. That moves the website and its databases
-  too. A single pod that cannot move blocks the upgrade, or takes the website down.
+  is drained: its pods move to other nodes. Customers may notice this only when the primary
+  server of a database moves. A pod that cannot move blocks the upgrade, or takes the website down.
 
   Rule: Customers are served while all nodes are drained, one after another
 

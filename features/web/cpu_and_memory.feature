@@ -1,8 +1,8 @@
 Feature: A website whose pod runs short of CPU or memory
 
   One expensive request can use up a pod's CPU, and a leak can fill its memory. That pod's own
-  customers may notice, but the trouble must not spread to everybody else. These scenarios stay
-  within the limits of one container, and are skipped if it has none.
+  customers may notice, but the trouble must not spread to everybody else. These scenarios use up
+  only what one pod is allowed, so they are skipped if it has no CPU or memory limit.
 
   Rule: A slow pod slows down only its own customers
 
