@@ -15,7 +15,7 @@ Feature: A website whose pod runs short of CPU or memory
 
   Rule: The other pods serve the customers while one is restarted for lack of memory
 
-    Some requests fail until Kubernetes has noticed that the pod is down.
+    The program is replaced inside the same pod. Some requests fail until Kubernetes notices that it is down.
 
     @self-healing @WB-120 @on-request @disruptive @needs.node_agent
     Scenario: A pod of the website that runs out of memory is replaced without an outage

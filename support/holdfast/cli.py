@@ -232,21 +232,28 @@ def _add_watch_options(watch: argparse.ArgumentParser) -> None:
     duration = partial(_watch_value, "validate_positive_duration")
     watch.usage = "%(prog)s [options] (-- COMMAND ... | --command NAME | --for DURATION)"
     watch.epilog = (
-        "The limits override the profile's `watch`. Without a limit on downtime or failures, no request may fail, and "
-        "none may stall for over 2s. No confirmed write may ever be lost."
+        "These flags override the limits under `watch` in the profile. If you limit neither downtime nor failures, "
+        "the default is --max-downtime 2s --max-failed 0. Losing a confirmed write always fails the watch. "
+        "Example: holdfast watch --max-downtime 0s -- helm upgrade shop ./chart --wait"
     )
-    watch.add_argument("arguments", nargs=argparse.REMAINDER, metavar="COMMAND", help="runs once, without a shell")
+    watch.add_argument(
+        "arguments", nargs=argparse.REMAINDER, metavar="COMMAND", help="your command; it runs once, without a shell"
+    )
     watch.add_argument(
         "--command", dest="command_name", default="", metavar="NAME", help="run one of the profile's `commands`"
     )
     watch.add_argument(
-        "--for", dest="period", type=duration, metavar="DURATION", help="run nothing, and watch this long, such as 20m"
+        "--for",
+        dest="period",
+        type=duration,
+        metavar="DURATION",
+        help="measure for this long, such as 20m, while something else makes the change",
     )
     watch.add_argument(
         "--max-downtime",
         type=partial(_watch_value, "validate_duration"),
         metavar="DURATION",
-        help="the longest outage, such as 0s or 30s",
+        help="the longest outage allowed, such as 0s or 30s",
     )
     watch.add_argument(
         "--max-failed",
@@ -254,20 +261,29 @@ def _add_watch_options(watch: argparse.ArgumentParser) -> None:
         metavar="N",
         help="how many requests may fail, such as 0 or 0.5%%",
     )
-    watch.add_argument("--max-latency", type=duration, metavar="DURATION", help="the 95th percentile, such as 500ms")
     watch.add_argument(
-        "--settle-timeout", type=duration, metavar="DURATION", help="how long to wait for rollouts (default: 10m)"
+        "--max-latency", type=duration, metavar="DURATION", help="the highest p95 latency allowed, such as 500ms"
+    )
+    watch.add_argument(
+        "--settle-timeout",
+        type=duration,
+        metavar="DURATION",
+        help="how long to wait for rollouts and Jobs after the command (default: 10m)",
     )
     watch.add_argument("--dry-run", action="store_true", help="only show what would be measured; run nothing")
     watch.add_argument("--junit", action="store_true", help="also write the results as JUnit XML")
     watch.add_argument("--no-report", action="store_true", help="do not build the HTML report")
     watch.add_argument("--in-cluster", action="store_true", help=argparse.SUPPRESS)
-    watch.add_argument(
+    _add_notify_option(watch, "post the result to this Slack-compatible webhook")
+
+
+def _add_notify_option(parser: argparse.ArgumentParser, description: str) -> None:
+    parser.add_argument(
         "--notify",
         type=_webhook_url,
         default=os.environ.get(_NOTIFY_VARIABLE, ""),
         metavar="URL",
-        help=f"post the result to this Slack-compatible webhook ({_NOTIFY_VARIABLE})",
+        help=f"{description} ({_NOTIFY_VARIABLE})",
     )
 
 
@@ -362,13 +378,7 @@ def _parser() -> argparse.ArgumentParser:
     test.add_argument(
         "--no-report", action="store_true", help="do not build the HTML report; `holdfast report` can build it later"
     )
-    test.add_argument(
-        "--notify",
-        type=_webhook_url,
-        default=os.environ.get(_NOTIFY_VARIABLE, ""),
-        metavar="URL",
-        help=f"post to this Slack-compatible webhook when faults begin and when the run ends ({_NOTIFY_VARIABLE})",
-    )
+    _add_notify_option(test, "post to this Slack-compatible webhook when faults begin and when the run ends")
     _add_watch_options(
         command("watch", "measure downtime, failed requests, latency and lost writes during your own change", _watch)
     )

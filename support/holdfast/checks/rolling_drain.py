@@ -64,7 +64,7 @@ class DrainResult:
         return _failures_at(self.endpoints)
 
     @property
-    def may_interrupt(self) -> bool:
+    def allows_downtime(self) -> bool:
         """Whether a short outage is acceptable, because a primary had to move and the website kept a pod."""
         return bool(self.moved_stores) and not self.emptied_website
 
@@ -186,7 +186,7 @@ def _drain_and_recover(incident: RollingDrain, node: str) -> DrainResult:
     """Drain one node, uncordon it once customers are served without it, and wait until the system is healthy."""
     world, system, traffic = incident.world, incident.system, incident.traffic
     world.things.put(PassedSafetyChecks())  # the previous drain may have changed which failover is safe
-    moved_stores = _stores_led_from(system, node)
+    moved_stores = _stores_with_primary_on(system, node)
     risks: list[str] = []
     for name in system.website_workloads if system.profile.web else ():
         risks.extend(budgets.find_drain_risks(system, name, node))
@@ -197,7 +197,9 @@ def _drain_and_recover(incident: RollingDrain, node: str) -> DrainResult:
     # The node stays cordoned for this wait: in a real upgrade it is gone for minutes, or for good.
     _await_service(incident, traffic.run.mark(f"emptied {node}"), f"while {node} was out of service")
     if stranded := _pods_without_node(system):
-        attach_caveat(f"In a real upgrade these pods are down for as long as {node} is: {', '.join(stranded)}.")
+        attach_caveat(
+            f"In a real upgrade, {', '.join(stranded)} would be down until {node} is back: no other node fits."
+        )
 
     injector(world).end(incident.injection, [traffic.run])
     with injector(world).comeback.recording_timeout(_HEALTHY_WITHIN_S):
@@ -237,7 +239,7 @@ def _failures_at(endpoints: Sequence[MeasuredEndpoint]) -> list[Attempt]:
     return failures
 
 
-def _stores_led_from(system: Installation, node: str) -> list[str]:
+def _stores_with_primary_on(system: Installation, node: str) -> list[str]:
     """Return the website's stores whose primary is on the node. Without `uses`, every store of the profile counts."""
     used = system.profile.stores_used_by(system.profile.site) if system.profile.web else ()
     names = []
@@ -274,7 +276,7 @@ def _attach_results(results: Sequence[DrainResult]) -> None:
 def assert_served_throughout(world: World, limit: float) -> None:
     """Raise Broken if a request failed in any drain. One that moved a primary may instead cost `limit` seconds."""
     incident = RollingDrain.of(world)
-    strict = [result for result in incident.results if not result.may_interrupt]
+    strict = [result for result in incident.results if not result.allows_downtime]
     own_failures = 0
     for result in strict:
         caused_by_own_load = sum(endpoint.measurement.own_failures for endpoint in result.endpoints)

@@ -111,7 +111,7 @@ class Allow(Section):
     data_loss: str = ""
     """why a primary may be stopped even though confirmed writes can be lost"""
     node_agent: str = ""
-    """why a privileged pod may run on a node during a fault, to freeze a container or to drop a pod's packets"""
+    """why a privileged pod may run on a node during a fault, to freeze a pod or disturb its network, CPU or memory"""
     cordon: str = ""
     """why a node may be cordoned, although operators then fail over other teams' databases; else drains are skipped"""
     drain: str = ""

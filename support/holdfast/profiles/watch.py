@@ -15,20 +15,20 @@ _TEXT_OR_NUMBER = WithJsonSchema({"type": ["string", "integer"]})
 
 
 def parse_duration(text: str) -> float:
-    """Return the seconds in a duration such as 500ms or 1h30m. Raise ValueError if it is none."""
+    """Return the seconds in a duration such as 500ms or 1h30m. Raise ValueError if it is malformed."""
     if not re.fullmatch(f"0|({_AMOUNT})+", text):
         raise ValueError("write a duration with its unit, such as 0s, 500ms, 20m or 1h30m")
     return float(sum(float(number) * _SECONDS_PER_UNIT[unit] for number, unit in re.findall(_AMOUNT, text)))
 
 
 def validate_duration(value: object) -> str:
-    """Return a duration as text. Raise ValueError if it is none."""
+    """Return a duration as text. Raise ValueError if it is malformed."""
     parse_duration(str(value))
     return str(value)
 
 
 def validate_positive_duration(value: object) -> str:
-    """Return a duration as text. Raise ValueError if it is none, or zero."""
+    """Return a duration as text. Raise ValueError if it is malformed, or zero."""
     if not parse_duration(str(value)):
         raise ValueError("write a duration above zero, such as 500ms or 20m")
     return str(value)
@@ -61,9 +61,9 @@ class WatchLimits(Section):
     """The limits of `holdfast watch`. Each has a flag of the same name, which overrides it."""
 
     max_downtime: _Duration = ""
-    """the longest outage, such as 0s; without this and `max_failed`: 2s"""
+    """the longest outage allowed, such as 0s; unset: 2s, or no limit if `max_failed` is set"""
     max_failed: _FailureLimit = ""
-    """how many requests may fail, such as 3 or 0.5%; without this and `max_downtime`: 0"""
+    """how many requests may fail, such as 3 or 0.5%; unset: 0, or no limit if `max_downtime` is set"""
     max_latency: _PositiveDuration = ""
     """the time within which 95 % of the requests must be answered, such as 500ms"""
     settle_timeout: _PositiveDuration = "10m"

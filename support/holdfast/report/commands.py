@@ -1,4 +1,4 @@
-"""What became of the team's own commands. This is stored beside the results, because it is no part of a verdict."""
+"""What became of the team's own commands. This is stored beside the results, because it is not part of a verdict."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ class CommandRecord:
 
     name: str  # its key in the profile, or else the program
     outcome: Outcome
-    arguments: Sequence[str] = ()  # empty until it has ended, because only then are the Secrets known that it makes
+    arguments: Sequence[str] = ()  # empty until it has ended: masking them needs the Secrets that it creates
     exit_code: int | None = None  # negative for a signal
     seconds: float | None = None
 

@@ -1,4 +1,4 @@
-"""Makes what a team's change has left the expected state, so that later checks and the clean-up accept it."""
+"""Updates the expected state after a team's change, so that later checks and the clean-up accept the new one."""
 
 from __future__ import annotations
 

@@ -1,7 +1,7 @@
 """Measures a team's change under the scenario's traffic, from its start until the cluster has settled.
 
-`holdfast watch` and the step that runs a command both call `measure_change`. A change is no fault: holdfast records no
-intent for it, reverts nothing, and does not expect the platform to be as before.
+`holdfast watch` and the step that runs a command both call `measure_change`. A change is not a fault: holdfast records
+no intent for it, reverts nothing, and does not expect the platform to be as before.
 """
 
 from __future__ import annotations
@@ -32,7 +32,7 @@ from holdfast.verdicts.recovery_budget import NOT_DERIVED
 POLL_INTERVAL_S = 0.25
 
 
-class Change(Protocol):
+class WatchedChange(Protocol):
     """A command, or a period in which something else changes the platform."""
 
     @property
@@ -88,7 +88,7 @@ class ChangeIncident(WorkloadIncident):
         return True
 
 
-def measure_change(world: World, change: Change, settle_timeout_s: float) -> ChangeResult:
+def measure_change(world: World, change: WatchedChange, settle_timeout_s: float) -> ChangeResult:
     """Begin the change under the traffic, which has warmed up, and make it the scenario's incident.
 
     Raise Refusal or Unknown, without beginning it, if requests already fail.
@@ -154,7 +154,7 @@ def _mark_running_traffic(world: World, mark: str) -> None:
 
 
 def _await_settlement(
-    recorder: ChangeRecorder, change: Change, ended_at: float, timeout_s: float
+    recorder: ChangeRecorder, change: WatchedChange, ended_at: float, timeout_s: float
 ) -> tuple[float, Explanation | None]:
     """Wait for the cluster. Return when it was last busy and, if the wait was given up, why."""
     deadline = Deadline(timeout_s)

@@ -98,8 +98,8 @@ def _reporting_if_not_run(command: TeamCommand, file: Path) -> Iterator[None]:
     try:
         yield
     except ExplainedError as error:
-        is_said = isinstance(error, Refusal) and error.exit_code == ExitCode.COMMAND_NOT_RUN
-        if command.record.outcome == "not run" and not is_said:
+        already_says_not_run = isinstance(error, Refusal) and error.exit_code == ExitCode.COMMAND_NOT_RUN
+        if command.record.outcome == "not run" and not already_says_not_run:
             explanation = full_explanation_of(error)
             headline = f"{explanation.headline.removesuffix('.')}. {command.record}"
             error.explanation = replace(explanation, headline=headline)

@@ -128,6 +128,6 @@ def _report(stream: _LongTraffic) -> None:
         interval_s = max(weights) / journal.planned_rates[traffic.leading]
         attach_caveat(
             f"To limit the test data in {target}, journeys were up to {interval_s:.1f} s apart after the first "
-            f"{FULL_RATE_JOURNEYS:,}, with requests for its page in between. A shorter outage of the journey alone "
-            "may have been missed. Raise `most_journeys` in the profile to send more."
+            f"{FULL_RATE_JOURNEYS:,}, with requests for its page in between. A shorter outage that left the page "
+            "working may have been missed. Raise `most_journeys` in the profile to send more."
         )

@@ -42,7 +42,7 @@ class Handover:
         threading.Thread(target=self._keep_standby, name="standby observer", daemon=True).start()
 
     def limit_writes(self, filler: Spec | None) -> None:
-        """Have the observer send this request in place of the journeys that it must save. None ends that."""
+        """Have the observer send this request in place of most journeys. With None, it sends only journeys again."""
         self.filler = filler
         self.relay.command("budget", {"filler": filler, "total": self.plan["most"]})
 
@@ -77,7 +77,7 @@ class Handover:
                 doubted_from = relay.clock().to_local_time(relay.current.known_until)
                 self._move(successor, f"the observer on {agent.node} was lost", detour, doubted_from)
         elif relay.needs_successor:
-            self._move(agent, relay.current.why_left, detour)
+            self._move(agent, relay.current.stop_reason, detour)
         elif detour:
             self._move(agent, detour.reason, detour)
         elif is_being_removed(self.cluster, agent.node) and (successor := self.observer.standby_for(agent)):

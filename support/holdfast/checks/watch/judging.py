@@ -58,8 +58,8 @@ def _require_readable(world: World) -> None:
 def assert_downtime(world: World, limit: float | None) -> None:
     """Report every outage. Raise Broken if one was longer than the limit, and Unknown if one may have been.
 
-    An outage is a period in which requests failed or stalled. The mere time between two responses is none, so a limit
-    of zero can be kept.
+    An outage is a period in which requests failed or stalled. The normal time between two responses does not count,
+    so a limit of zero can be kept.
     """
     traffic = world.traffic
     statistics = served.collect_statistics(world).all_requests
@@ -95,7 +95,7 @@ def assert_downtime(world: World, limit: float | None) -> None:
 
 
 def _with_limit(outage: PublishedOutage, limit: float | None) -> PublishedOutage:
-    """Return the outage with its limit. Traffic that keeps a limit of zero is not held to one below its resolution."""
+    """Return the outage with its limit. A normal pause between two responses gets no limit that it would exceed."""
     limited = replace(outage, promised=limit)
     return outage if outage.is_pause and verdict_of_bounds(limited) != "kept" else limited
 

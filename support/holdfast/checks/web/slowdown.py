@@ -45,9 +45,9 @@ class Stretch:
         return self.fast / self.requests
 
 
-def required_share(receivers: int) -> float:
+def required_share(receiver_count: int) -> float:
     """Return the share of requests that must stay fast. A single pod must do as well as two."""
-    pods = max(2, receivers)
+    pods = max(2, receiver_count)
     return (pods - 1) / pods / 2
 
 
@@ -106,14 +106,14 @@ def _judge_probe(incident: Incident, starved: StarvedPod, probe: str, extra_s: f
     if journal.doubt or journal.interrupted:
         raise Unknown(journal.doubt or f"the test traffic was interrupted: {journal.end_reason}")
 
-    worst, required = worst_stretch(attempts, fast_s), required_share(starved.receivers)
+    worst, required = worst_stretch(attempts, fast_s), required_share(starved.receiver_count)
     observation = (
         f"{worst.fast} of {worst.requests} requests were served within {fast_s:.2f} s, in the {worst.seconds:.0f} s "
         f"from {worst.start - incident.injected_at:.0f} s after the fault began; {100 * required:.0f} % are required"
     )
     rows = [
         ("requests", traffic.all_titles.get(probe, probe)),
-        ("pods that shared them", str(starved.receivers)),
+        ("pods that shared them", str(starved.receiver_count)),
         ("usual response time", f"{usual_s * 1000:.0f} ms"),
         ("at worst", observation),
     ]
@@ -139,9 +139,9 @@ def _usual_latency(incident: Incident, probe: str) -> float:
 
 
 def _likely_cause(starved: StarvedPod) -> str:
-    if starved.receivers == 1:
+    if starved.receiver_count == 1:
         return rules.SINGLE_REPLICA.found(f"there is only one replica of {the(starved.workload)}").of(starved.workload)
     return (
-        f"the slowdown spread beyond {starved.name}, one of {starved.receivers} pods: look for a lock that it holds, "
-        "a proxy whose workers all wait for it, or too little capacity in the other pods"
+        f"the slowdown spread beyond {starved.name}, one of {starved.receiver_count} pods: "
+        "look for a lock that it holds, a proxy whose workers all wait for it, or too little capacity in the other pods"
     )

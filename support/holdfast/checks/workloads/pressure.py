@@ -32,7 +32,7 @@ class StarvedPod:
 
     workload: str
     name: str
-    receivers: int
+    receiver_count: int
 
 
 def require_limits(workload: Workload, resource: str) -> None:

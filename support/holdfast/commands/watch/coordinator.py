@@ -41,7 +41,7 @@ class WatchSettings:
 
 
 class Coordinator:
-    """Runs `command` for this many scenarios, or without one lets `seconds` pass."""
+    """Runs `command` once, when all scenarios are ready. Without a command, it lets them measure for `seconds`."""
 
     def __init__(
         self,
@@ -56,7 +56,7 @@ class Coordinator:
         self._seconds = seconds
         self._say = say
         self._period: Deadline | None = None  # None until the change has begun
-        self._why_not_begun = "Other traffic of this watch could not be measured, so nothing was started."
+        self._why_not_begun = "Another scenario could not measure its traffic, so the change was not started."
         self._starting = threading.RLock()
         self._warmed_up = threading.Barrier(scenario_count)
         self._marked = threading.Barrier(scenario_count, action=self._begin)
@@ -96,7 +96,7 @@ class Coordinator:
                 threading.Thread(target=self._serve, args=(Connection(client.detach()),), daemon=True).start()
                 server.settimeout(scale_timeout(_CONNECT_TIMEOUT_S))
         except OSError:
-            self._why_not_begun = "Not every scenario of this watch has begun, so nothing was started."
+            self._why_not_begun = "Not every scenario of this watch has begun, so the change was not started."
             self._cancel()
 
     def _serve(self, connection: Connection) -> None:
@@ -143,7 +143,7 @@ class Coordinator:
     def _begin(self) -> None:
         with self._starting:
             if self.was_interrupted:
-                self._why_not_begun = "holdfast was interrupted, so nothing was started."
+                self._why_not_begun = "holdfast was interrupted, so the change was not started."
                 return
             if self.command is None:
                 self._say(f"Measuring for {format_elapsed(self._seconds)}. Make your change now.")
@@ -180,11 +180,11 @@ class CoordinatedChange:
 
     def await_other_traffic(self) -> None:
         """Wait until every scenario's traffic has warmed up. Raise Refusal if one has given up."""
-        self._meet("warmed up")
+        self._await_all_scenarios("warmed up")
 
     def begin(self) -> None:
         """Wait until every scenario has marked the start and the change has begun. Raise Refusal if it will not."""
-        self._meet("marked")
+        self._await_all_scenarios("marked")
 
     def await_end(self) -> None:
         """Wait until the command has exited, or the watched period is over."""
@@ -206,7 +206,7 @@ class CoordinatedChange:
         """Wait until no scenario measures any more, because the load of a read-back would show in its figures."""
         self._ask("measured")
 
-    def _meet(self, stage: str) -> None:
+    def _await_all_scenarios(self, stage: str) -> None:
         if reason := self._ask(stage):
             raise Refusal(reason, "", ExitCode.COMMAND_NOT_RUN)
 

@@ -192,7 +192,7 @@ def await_scenarios(behave: interrupts.Child, coordinator: Coordinator, say: Cal
     def on_signal(number: int, _frame: FrameType | None) -> None:
         nonlocal is_aborted
         if coordinator.interrupt(number):
-            say("Interrupted. The verdict follows once the change has ended. To do without it, press Ctrl-C again.")
+            say("Interrupted. The verdict follows once the change has ended. Press Ctrl-C again to exit without one.")
         else:
             is_aborted = True
             behave.terminate()

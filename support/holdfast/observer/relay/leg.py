@@ -36,7 +36,7 @@ class Leg:
     gone_at: float = inf  # on the runner's clock; from then on it has certainly sent nothing
     pending_commands: dict[str, dict[str, Any]] = field(default_factory=dict)  # action -> body
 
-    why_left: str = ""  # why it no longer carries the traffic
+    stop_reason: str = ""  # empty while it carries the traffic, and after a normal end
     is_closed: bool = False  # whether nothing more will be read from it
     is_lost: bool = False  # whether it was closed before its last results were read
 

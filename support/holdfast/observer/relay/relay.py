@@ -154,7 +154,7 @@ class Relay:
         agent.call("POST", "runs", body, CALL_TIMEOUT_S)
         with self._lock:
             leg.pending_commands = {"prolong": {"until": self._ends_at - shift}, **self._settings}
-            previous.why_left = previous.why_left or reason
+            previous.stop_reason = previous.stop_reason or reason
             self._set_aside(previous.doubt(doubted_from + self._clock.offset))
             self._legs.append(leg)
             self.node, self.needs_successor = agent.node, False
@@ -271,16 +271,16 @@ class Relay:
         if self._is_braked:
             self._finish(end_reason)
         elif end_reason != "over":
-            leg.why_left = end_reason
+            leg.stop_reason = end_reason
         elif at >= self._ends_at:
-            leg.why_left = leg.why_left or "the traffic had run for as long as its test data is kept"
+            leg.stop_reason = leg.stop_reason or "the traffic had run for as long as its test data is kept"
         elif at + self._clock.uncertainty + POLL_S < self._stopped_at:
-            leg.why_left = leg.why_left or "the traffic was stopped from within the cluster"
+            leg.stop_reason = leg.stop_reason or "the traffic was stopped from within the cluster"
 
     def _lose(self, leg: Leg, reason: str) -> None:
         """Give up on a leg's remaining results. The requests that it had in flight count neither way."""
         with self._lock:
-            leg.why_left = leg.why_left or reason
+            leg.stop_reason = leg.stop_reason or reason
             leg.is_closed = leg.is_lost = True
             self._set_aside(leg.open_attempts)
             self._publish_gaps()
@@ -322,8 +322,8 @@ class Relay:
         for leg, next_start in zip(started, next_starts, strict=False):
             covered_until = max(covered_until, leg.known_until)
             end = min(next_start, self._stopped_at)
-            if leg.why_left and covered_until < end:
-                gaps[f"{leg.name} {leg.agent.node}"] = UnobservedPeriod(covered_until, end, leg.why_left)
+            if leg.stop_reason and covered_until < end:
+                gaps[f"{leg.name} {leg.agent.node}"] = UnobservedPeriod(covered_until, end, leg.stop_reason)
         return gaps
 
     def _set_aside(self, attempts: Sequence[AttemptKey]) -> None:

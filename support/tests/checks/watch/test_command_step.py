@@ -10,7 +10,7 @@ import pytest
 
 from holdfast.base.errors import Refusal, Skipped, Unknown
 from holdfast.checks.watch import command_step
-from holdfast.checks.watch.change import Change, ChangeResult
+from holdfast.checks.watch.change import ChangeResult, WatchedChange
 from holdfast.faults.stop import Stopped
 from holdfast.profiles import Profile
 from holdfast.report.commands import has_failed_command, read_commands
@@ -22,7 +22,7 @@ pytestmark = pytest.mark.process
 
 @pytest.fixture(autouse=True)
 def _without_a_cluster(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    def measure(_world: World, change: Change, _timeout: float) -> ChangeResult:
+    def measure(_world: World, change: WatchedChange, _timeout: float) -> ChangeResult:
         change.begin()
         change.await_end()
         return ChangeResult(1, 0.0)

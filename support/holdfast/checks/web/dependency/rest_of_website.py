@@ -80,7 +80,8 @@ def assert_kept_working(rest: RestOfWebsite) -> None:
     if not errors and not rest.unready_workloads:
         if sum(attempt.weight for attempt in rest.attempts) < _MIN_REQUESTS:
             raise Unknown(
-                f"only {len(rest.attempts)} of {_MIN_REQUESTS} requests began during the fault: use a longer fault"
+                f"only {len(rest.attempts)} of the {_MIN_REQUESTS} requests that a verdict needs "
+                "began during the fault: use a longer fault"
             )
         return
 
