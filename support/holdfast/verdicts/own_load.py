@@ -33,6 +33,8 @@ _MAX_SHEDDING_S = 0.5  # an overloaded target without a queue stops failing this
 _MAX_UNSERVED_S = 1.0  # even while overloaded, such a target serves some request within this time
 _LONG_WAIT_S = 0.8  # a shorter queue makes neither a request nor a kubelet probe time out, which takes 1 s at least
 _MAX_STALL_SPREAD = 0.5  # after a stall, the waiting requests are answered in this share of the time of their arrival
+_MIN_APPLICATION_ERRORS = 3
+_LOAD_STATUSES = (408, 409, 429, 502, 503, 504)  # what a proxy answers for an unready pod, or a busy server for itself
 _RECOVERED_S = 10.0  # an overload is over once the target has served the planned rate for this long
 
 _BURST_MIN_FAILURES = 3
@@ -187,7 +189,8 @@ def _evaluate_phase(
     late = [attempt for attempt in before_phase if attempt.ok and attempt.seconds > late_after_s]
     longest_wait_s = max((attempt.seconds for attempt in late), default=0.0)
     if longest_wait_s >= _LONG_WAIT_S:
-        is_outage = kept_failing_s > QUEUE_DRAIN_S or _is_stall(late)
+        after_queue = _started_between(attempts, phase.start + longest_wait_s, phase.end)
+        is_outage = kept_failing_s > QUEUE_DRAIN_S or _is_stall(late) or _application_fails(after_queue, late_after_s)
     else:
         just_before = _started_between(before_phase, phase.start - _MAX_UNSERVED_S, phase.start)
         is_outage = kept_failing_s > _MAX_SHEDDING_S + longest_wait_s or not any(attempt.ok for attempt in just_before)
@@ -199,6 +202,12 @@ def _evaluate_phase(
             _started_between(attempts, phase.rate_raised_at, phase.start), late_after_s
         )
     return _BackoffExperiment(phase, is_outage, relapsed, had_failures, bool(late), streak, trouble_at_full_rate)
+
+
+def _application_fails(attempts: Sequence[Attempt], late_after_s: float) -> bool:
+    """Return whether the application itself has promptly returned errors, which no queue or unready pod explains."""
+    statuses = [attempt.status for attempt in attempts if not attempt.ok and attempt.seconds <= late_after_s]
+    return sum(status not in _LOAD_STATUSES for status in statuses if status) >= _MIN_APPLICATION_ERRORS
 
 
 def _is_stall(late: Sequence[Attempt]) -> bool:

@@ -165,6 +165,17 @@ def test_trouble_just_after_a_slow_moment_is_no_overload(trouble, seconds):
     assert max(later.start - earlier.start for earlier, later in itertools.pairwise(journal.attempts())) < 1.1
 
 
+@pytest.mark.parametrize(("status", "kind"), [(500, "broken"), (503, "invalid")])
+def test_a_queue_explains_an_unready_pod_but_no_prompt_errors_of_the_application(status, kind):
+    def target(now):
+        if FAULT + 2.8 <= now < FAULT + 11:
+            return 0.02, Result("fail", "error", status)
+        is_busy = FAULT <= now < FAULT + 1.6 or FAULT + 15 <= now < FAULT + 17
+        return 0.95 if is_busy else 0.06, OK
+
+    assert verdict(simulate(target, 60, 10), 2).kind == kind
+
+
 def test_the_wait_for_a_lock_is_not_blamed_on_the_rate():
     journal = on_a_busy_host(4, locked_table)
     assert latency_at_lowest_rate(journal.attempts(), journal.slow_phases) == float("inf")
