@@ -1,1 +1,1 @@
-- common: [redis]   # only for its Python
+- common: [redis]   # its Python runs the payment API; the pods use the observer's image
