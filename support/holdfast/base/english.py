@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Collection, Mapping
 
 # A profile calls a workload by one of these nouns, by a phrase, or by the name of its Deployment or StatefulSet.
@@ -49,3 +50,8 @@ def _is_collection(value: object) -> bool:
 def _format_item(value: object) -> str:
     """Format an item of a collection, in parentheses if it is a collection itself."""
     return f"({format_value(value)})" if _is_collection(value) else format_value(value)
+
+
+def without_markup(text: str) -> str:
+    """Return the excerpt of an error page on one line, and without its HTML tags unless it has nothing else."""
+    return " ".join(re.sub(r"<[!/\w][^>]*>?", " ", text).split() or text.split())

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import replace
 from decimal import Decimal
 from math import inf
 
+from holdfast.base.english import without_markup
 from holdfast.base.errors import Broken, Unknown, explanation_of
 from holdfast.base.expect import expect
 from holdfast.base.explanation import Explanation
@@ -23,11 +23,13 @@ from holdfast.scenario.incident import incident_of
 from holdfast.scenario.inspections.comparison import has_no_differences
 from holdfast.scenario.judging.outages import unreported_outages
 from holdfast.scenario.world import World
+from holdfast.verdicts.attempts import measure_unobserved_time
 from holdfast.verdicts.unobserved import require_observed
 from holdfast.verdicts.verdict import describe_own_failures
 
 LATENCY_PERCENTILE = 95
 _MAX_ERRORS_SHOWN = 3
+_TOLERATED_PAUSE_S = 2.0  # under any limit, because an hour on a busy node is rarely without a shorter one
 
 
 def end_traffic(world: World, within: float) -> None:
@@ -92,6 +94,7 @@ def assert_downtime(world: World, limit: float | None) -> None:
             require_observed(statistics.unobserved)
             raise Unknown(explain(outage).with_note("Note", "The limit lies between the bounds of the measurement."))
     _require_evidence(world, statistics, tolerated_gap_s=limit)
+    _require_no_long_pause(world, limit)
 
 
 def _with_limit(outage: PublishedOutage, limit: float | None) -> PublishedOutage:
@@ -117,6 +120,8 @@ def assert_failed_requests(world: World, limit: str) -> None:
             _assert_failure_count(world, statistics, at_full_rate, int(limit))
     if any(outage.most is None for outage in unreported_outages(world.traffic)):
         raise Unknown("Requests were still failing when the measurement ended, so their final number is not known.")
+    allowed = float(limit.removesuffix("%")) / 100 * statistics.requests if limit.endswith("%") else int(limit)
+    _require_no_long_pause(world, (allowed - at_full_rate) / sum(world.traffic.stop().planned_rates.values()))
 
 
 def _assert_failure_count(world: World, statistics: served.RequestStatistics, at_full_rate: int, limit: int) -> None:
@@ -141,7 +146,7 @@ def _assert_failure_count(world: World, statistics: served.RequestStatistics, at
 
 def _error_lines(statistics: served.RequestStatistics) -> list[str]:
     """Return the most frequent errors, each on one line and without the markup of an error page."""
-    return [" ".join(re.sub(r"<[!/\w][^>]*>?", " ", error).split()) for error in statistics.errors[:_MAX_ERRORS_SHOWN]]
+    return [without_markup(error) for error in statistics.errors[:_MAX_ERRORS_SHOWN]]
 
 
 def assert_latency(world: World, limit: float) -> None:
@@ -165,6 +170,28 @@ def _require_evidence(world: World, statistics: served.RequestStatistics, tolera
     if statistics.requests < statistics.needed:
         raise Unknown(f"Only {statistics.requests} of the {statistics.needed} requests that a pass needs were made.")
     sample.longest_pause(world.traffic)
+
+
+def _require_no_long_pause(world: World, tolerated_s: float) -> None:
+    """Raise Unknown if the observer was held up, or got only the status 429, for long enough to hide an outage.
+
+    The usual check allows for pauses of 1 % of the time, which is 36 s in an hour.
+    """
+    journal = world.traffic.stop()
+    for probe, rate in journal.planned_rates.items():
+        throttled = [attempt for attempt in journal.throttled if attempt.probe == probe]
+        set_aside = [attempt for attempt in journal.set_aside if attempt.probe == probe]
+        sent = [*journal.attempts(probe), *set_aside, *throttled[-1:]]  # the last one ends a pause at the very end
+        measured = [attempt for attempt in sent if attempt.start >= journal.warm_up_ended_at]
+        pause_s = (measure_unobserved_time(measured, 1 / rate, journal.unobserved).unplanned or 0.0) - 1 / rate
+        if pause_s <= max(tolerated_s, _TOLERATED_PAUSE_S, 1 / rate):
+            continue
+        if throttled:
+            reason = "no request got past a rate limit (status 429)"
+            remedy = "Check whether the change has tightened that limit. Otherwise lower `most_per_second`."
+        else:
+            reason, remedy = "the observer sent no request", "Check your own monitoring for that time."
+        raise Unknown(Explanation(f"A failure may have been missed: for {pause_s:.1f} s, {reason}.", remedies=[remedy]))
 
 
 @contextmanager

@@ -10,6 +10,7 @@ from collections import Counter
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Any, Literal, NamedTuple
 
+from holdfast.base.english import without_markup
 from holdfast.verdicts.attempts import Attempt
 
 if TYPE_CHECKING:
@@ -112,7 +113,7 @@ class AvailabilityMonitor:
             if failed:
                 state = "not served"
                 last_error = failed[-1].error or f"status {failed[-1].status}"
-                reason = " ".join(last_error.split())
+                reason = without_markup(last_error)
                 if len(failed) < len(attempts):
                     state = "in part"
                     reason = f"{len(failed)} of {len(attempts)} failed: {reason}"

@@ -221,11 +221,18 @@ def test_what_was_broken_before_is_not_awaited():
 def test_neighbours_and_scheduled_jobs_are_not_awaited():
     recording = Recording(workload(name="blog", release="blog"), workload(name="wiki", release=""))
     scheduled = job("report", ownerReferences=[{"kind": "CronJob", "name": "web"}])
-    recording.after(9, scheduled, workload(name="blog", release="blog", image="blog:2", updatedReplicas=0))
+    recording.after(
+        9, scheduled, workload(image="shop:2"), workload(name="blog", release="blog", image="blog:2", updatedReplicas=0)
+    )
     assert recording.after(1, pod("wiki-1", "ReplicaSet/wiki-abc", ready=False), job("much-later")).is_settled
     recording.recorder.stop()
     assert recording.log.not_awaited == ["Deployment blog"]
-    assert recording.log.no_change_notes()
+
+
+def test_another_release_is_awaited_if_the_command_has_left_the_profiles_own_alone():
+    recording = Recording(workload(name="api", release="api"))
+    assert not recording.after(9, workload(name="api", release="api", image="api:2", updatedReplicas=0)).is_settled
+    assert recording.after(9, workload(name="api", release="api", image="api:2")).is_settled
 
 
 def test_a_job_that_was_created_from_a_cron_job_is_awaited_and_its_failure_named():
@@ -319,3 +326,13 @@ def test_the_timeline_of_many_changes_is_small_and_can_be_read_back():
     assert len(drawing) < 20_000
     del stored["change_lanes"]  # as an earlier release has stored it
     assert not _parse_timeline(stored).change_lanes
+
+
+def test_a_deleted_pod_that_has_exited_counts_as_gone():
+    recording = Recording(pod("web-1"))
+    deleted = pod("web-1", deletionTimestamp="now")
+    assert not recording.after(9, deleted).is_settled
+    deleted["status"]["phase"] = "Succeeded"
+    assert not recording.after(1).is_settled
+    assert recording.after(5).is_settled
+    assert recording.log.summary() == ["Deployment web: 1 pod gone"]

@@ -18,14 +18,26 @@ from holdfast.scenario.world import World
 from holdfast.verdicts.attempts import Journal
 
 
-def watched(failing: Collection[int] = (), stalled: range = range(0), count: int = 1000, **result: Any) -> World:
+def watched(
+    failing: Collection[int] = (),
+    stalled: range = range(0),
+    count: int = 1000,
+    throttled: range = range(0),
+    unsent: range = range(0),
+    **result: Any,
+) -> World:
     """Return a world with ten requests a second, whose change began at request 200."""
     events: list[dict[str, Any]] = [{"event": "begin", "at": 0.0, "rates": {"page": 10.0}}]
     for seq in range(count):
+        if seq in unsent:
+            continue
         start = seq / 10
         end = (stalled.stop / 10 if seq in stalled else start) + 0.01
         attempt = {"probe": "page", "seq": seq, "planned": start, "start": start}
         events.append({"event": "intent", **attempt})
+        if seq in throttled:
+            events.append({"event": "throttled", **attempt, "rates": {"page": 10.0}})
+            continue
         events.append({"event": "outcome", **attempt, "end": end, "outcome": "fail" if seq in failing else "ok"})
     events += [{"event": "mark", "name": "before", "at": 20.0}, {"event": "end", "reason": "over"}]
     journal = Journal()
@@ -103,3 +115,17 @@ def test_settling() -> None:
     assert verdict(assert_deployment_complete, watched(), 60) == "kept"
     assert verdict(assert_deployment_complete, watched(), 20) == "broken"
     assert verdict(assert_deployment_complete, watched(was_seen=False), 60) == "inconclusive"
+
+
+@pytest.mark.parametrize(
+    "blind",
+    [{"throttled": range(500, 550)}, {"throttled": range(950, 1000)}, {"unsent": range(500, 550), "count": 6000}],
+    ids=["status 429", "status 429 until the end", "a frozen observer"],
+)
+def test_five_seconds_without_evidence_pass_only_a_limit_into_which_they_fit(blind: dict[str, Any]) -> None:
+    world = watched(**blind)
+
+    assert [verdict(judging.assert_downtime, world, limit) for limit in (0, 3)] == ["inconclusive"] * 2
+    assert [verdict(judging.assert_failed_requests, world, limit) for limit in ("0", "0.5%")] == ["inconclusive"] * 2
+    assert verdict(judging.assert_downtime, world, 10) == "kept"
+    assert [verdict(judging.assert_failed_requests, world, limit) for limit in ("60", "10%")] == ["kept"] * 2

@@ -4,7 +4,8 @@ Kubernetes does not record which command has caused a change. So a workload or J
 
 - the profile names it or its controller, or
 - it belongs to the same Helm release or Argo CD application as one that the profile names, or
-- it was created, edited or deleted while the command ran, and is not known to belong to another release.
+- it was created, edited or deleted while the command ran, unless it belongs to another release and the profile's own
+  release was edited too. Then it is taken for a neighbour's.
 
 A Job that a schedule has started is never related.
 """
@@ -91,7 +92,7 @@ class _Tracked:
         if unavailable > (0 if self.was_edited else self.broken_before):
             return Unfinished(self.owner, f"{counted(unavailable, 'pod')} not available{cause}")
         for uid, pod in self.pods.items():
-            if pod.is_terminating and not pod.is_finished and uid not in self.terminating_before:
+            if pod.is_terminating and uid not in self.terminating_before:
                 return Unfinished(self.owner, f"pod {pod.name} is still terminating")
         return None
 
@@ -103,6 +104,7 @@ class NamespaceTracker:
         self.polled_at = -inf
         self._names_in_profile = {owner.name for owner in in_profile}
         self._own_releases: set[str] = set()
+        self._own_release_edited_after = inf
         self._tracked: dict[Owner, _Tracked] = {}
 
     def update(
@@ -112,7 +114,8 @@ class NamespaceTracker:
         self._forget_deleted(at)
         pods_by_owner: dict[Owner, dict[str, PodState]] = {}
         for uid, pod in pods.items():
-            pods_by_owner.setdefault(pod.owner, {})[uid] = pod
+            if not (pod.is_terminating and pod.is_finished):  # such a pod has exited, and counts as gone
+                pods_by_owner.setdefault(pod.owner, {})[uid] = pod
 
         found = []
         for owner in dict.fromkeys([*self._tracked, *workloads, *pods_by_owner]):
@@ -126,6 +129,9 @@ class NamespaceTracker:
                 found.append((owner, change))
                 if change.kind in _EDITS:
                     tracked.first_edited_after = min(tracked.first_edited_after, self.polled_at)
+                    edited = tracked.last_known
+                    if edited and edited.releases & self._own_releases and not edited.is_scheduled_job:
+                        self._own_release_edited_after = min(self._own_release_edited_after, self.polled_at)
                 if change.kind not in _FLAPPING or tracked.was_edited or not tracked.broken_before:
                     tracked.last_active_at = at
         self.polled_at = at
@@ -145,7 +151,10 @@ class NamespaceTracker:
         if self._is_in_profile(tracked):
             return True
         if workload and workload.releases and self._own_releases:
-            return not workload.releases.isdisjoint(self._own_releases)
+            if not workload.releases.isdisjoint(self._own_releases):
+                return True
+            if self._own_release_edited_after < edited_until:
+                return False
         return tracked.first_edited_after < edited_until
 
     def unfinished(self, edited_until: float) -> Iterator[Unfinished]:
