@@ -66,7 +66,11 @@ class TeamCommand:
         # Only holdfast's own process group may read from the terminal.
         shares_terminal = spec.inherits_input and _has_terminal()
         self._masker.refresh()
-        output = self._output = CommandOutput(self._masker, shows_prompts=shares_terminal and os.isatty(0))
+        output = self._output = CommandOutput(
+            self._masker,
+            shows_prompts=shares_terminal and os.isatty(0),
+            is_read_by_github=spec.inherits_input and spec.environment.get("GITHUB_ACTIONS") == "true",
+        )
         pipes = {show: output.open_pipe(show) for show in {show_stdout, show_stderr}}
         try:
             self._process = subprocess.Popen(
@@ -96,7 +100,8 @@ class TeamCommand:
         if self._process is None or not self.is_running:
             return
         with contextlib.suppress(ProcessLookupError, PermissionError):
-            if self._witness is None:
+            # It has a group of its own if there is no terminal, or if it has made one, as `timeout` does.
+            if self._witness is None or os.getpgid(self._process.pid) == self._process.pid:
                 os.killpg(self._process.pid, signal_number)  # as a terminal does: a script's programs get it too
             elif not self._witness.was_signalled():
                 self._process.send_signal(signal_number)

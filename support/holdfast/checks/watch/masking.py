@@ -11,9 +11,11 @@ from holdfast.base.waiting import Deadline
 from holdfast.kube import ApiError, Cluster
 from holdfast.report.redaction import MASK, Redactor, redact
 
+COLOUR_CODE = re.compile(r"\x1b\[[0-9;]*[A-Za-z]")
 _SECRET_NAME = re.compile(r"pass|pwd|pw$|secret|token|key|cred|auth$|salt|dsn|webhook", re.IGNORECASE)
 _HARMLESS_NAME = re.compile(
-    r"^(old)?pwd$|existing.?secret$|(name|user|host|port|database|db|file|path|dir)$", re.IGNORECASE
+    r"^(old)?pwd$|existing.?secret$|(name|host|port|file|path|dir)$|^(?!.*(pass|secret|token)).*(user|database|db)$",
+    re.IGNORECASE,
 )
 _HARMLESS_VALUES = ("true", "false")
 # name=value and "name": "value". The lookahead finds those that are nested, as in --set=password=x.
@@ -39,7 +41,8 @@ def read_secrets(cluster: Cluster, namespaces: Iterable[str]) -> dict[tuple[str,
     for namespace in namespaces:
         for secret in cluster.list("secrets", namespace, fields="type!=helm.sh/release.v1"):
             for key, encoded in (secret.get("data") or {}).items():
-                if len(encoded) <= _LONGEST_SECRET and not _HARMLESS_NAME.search(key):
+                is_harmless = _HARMLESS_NAME.search(key) and not key.endswith("file")  # such as MongoDB's keyfile
+                if len(encoded) <= _LONGEST_SECRET and not is_harmless:
                     reference = f"{secret['metadata']['name']}/{key}"
                     values[namespace, reference] = base64.b64decode(encoded).decode("utf-8", "replace")
     return values
@@ -66,7 +69,7 @@ def _secrets_in_environment(environment: Mapping[str, str]) -> Iterator[str]:
 
 def _secrets_in_text(text: str) -> Iterator[str]:
     for name, value in _ASSIGNMENT.findall(text):
-        if _is_secret_name(name):
+        if _is_secret_name(name) and value not in _HARMLESS_VALUES:
             yield value.strip("\"'").replace("\\,", ",")
     for groups in _SECRET_PLACES.findall(text):
         yield from filter(None, groups)
@@ -95,16 +98,21 @@ class CommandMasker:
         if not (force or self._pause.over):
             return
         try:
-            new_values = set(self._read_stored()) - self._known
+            self.add(self._read_stored())
         except ApiError:
             self._pause = Deadline(_RETRY_AFTER_S)
-            return
-        self._redactor.register(*new_values)
-        self._known |= new_values
+
+    def add(self, values: Iterable[str]) -> None:
+        """Mask these values too, and the secrets within them, such as the password in a URL or a config file."""
+        for value in set(values) - self._known:
+            self._redactor.register(value, *_secrets_in_text(value))
+            self._known.add(value)
 
     def mask(self, text: str) -> str:
-        """Return the text without secrets."""
-        return redact(self._redactor.redact(text))
+        """Return the text without secrets. If it has one, it also loses its colours, whose codes can split a secret."""
+        plain = COLOUR_CODE.sub("", text)
+        masked = redact(self._redactor.redact(plain))
+        return text if masked == plain else masked
 
     def masked_arguments(self) -> list[str]:
         """Return the command's arguments without secrets."""

@@ -37,10 +37,11 @@ Path("started").touch()
 while not command.ended.wait(0.05): pass
 """
 COUNTS_SIGNALS = """
-import os, signal, time
+import os, signal, sys, time
 signals = []
 signal.signal(signal.SIGINT, lambda *_: signals.append(1))
 line = input()
+if sys.argv[1] == "True": os.setpgid(0, 0)  # as `timeout` does
 open("ready", "w").close()
 while not os.path.exists("passed"): time.sleep(0.02)
 print(line, len(signals))
@@ -98,14 +99,14 @@ def test_the_command_outlives_a_killed_holdfast_and_can_still_print(tmp_path: Pa
     wait_for((tmp_path / "finished").exists)
 
 
-@pytest.mark.parametrize("has_terminal", [False, True])
+@pytest.mark.parametrize(("has_terminal", "leaves_group"), [(False, False), (True, False), (True, True)])
 @pytest.mark.parametrize("send", [os.kill, os.killpg], ids=["to holdfast", "to its group"])
 def test_the_command_has_the_input_and_gets_a_signal_once(
-    tmp_path: Path, send: Callable[[int, int], None], *, has_terminal: bool
+    tmp_path: Path, send: Callable[[int, int], None], *, has_terminal: bool, leaves_group: bool
 ) -> None:
     keyboard, stdin = pty.openpty() if has_terminal else reversed(os.pipe())
     os.write(keyboard, b"yes\n")
-    arguments = [sys.executable, "-c", CALLER, sys.executable, "-c", COUNTS_SIGNALS]
+    arguments = [sys.executable, "-c", CALLER, sys.executable, "-c", COUNTS_SIGNALS, str(leaves_group)]
     with subprocess.Popen(
         arguments, cwd=tmp_path, stdin=stdin, stdout=subprocess.PIPE, start_new_session=True
     ) as caller:
@@ -116,6 +117,34 @@ def test_the_command_has_the_input_and_gets_a_signal_once(
     os.close(stdin)
 
     assert output.split() == [b"yes", b"1"]
+
+
+def test_an_api_server_that_hangs_does_not_hold_up_the_command(tmp_path: Path) -> None:
+    def hanging() -> list[str]:
+        wait_for(lambda: not command.is_running)
+        return []
+
+    prints = "import time\nfor _ in range(900): print('.' * 200, flush=True); time.sleep(0.001)\nprint('end')"
+    command = shell(tmp_path, f'{sys.executable} -c "{prints}"', hanging)
+    shown: list[str] = []
+    command.start(shown.append, shown.append)
+    wait_for(command.ended.is_set)
+
+    assert len("".join(shown).splitlines()) == 901
+
+
+@pytest.mark.parametrize("on_github", ["true", ""])
+def test_a_value_that_the_command_asks_github_to_mask_reaches_only_the_runner(tmp_path: Path, on_github: str) -> None:
+    (tmp_path / "lines").write_text("::add-mask::tiger4lily\nusing tiger4lily\n")
+    environment = {**os.environ, "GITHUB_ACTIONS": on_github}
+    command = TeamCommand(CommandSpec("x", ["cat", "lines"], tmp_path, environment, True), tmp_path / "record", list)
+    shown: list[str] = []
+    command.start(shown.append, shown.append)
+    wait_for(command.ended.is_set)
+
+    unmasked = [line for line in "".join(shown).splitlines() if "tiger" in line]
+    assert unmasked == (["::add-mask::tiger4lily"] if on_github else [])
+    assert "tiger" not in command.transcript()
 
 
 def take_part(change: CoordinatedChange) -> str:

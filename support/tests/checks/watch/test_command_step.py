@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
+import signal
+import threading
 from collections.abc import Callable
 from pathlib import Path
 from unittest.mock import MagicMock
 
 import pytest
 
+from holdfast.base import interrupts
 from holdfast.base.errors import Refusal, Skipped, Unknown
 from holdfast.checks.watch import command_step
 from holdfast.checks.watch.change import ChangeResult, WatchedChange
@@ -16,6 +19,7 @@ from holdfast.profiles import Profile
 from holdfast.report.commands import has_failed_command, read_commands
 from holdfast.scenario.suite import OncePerRun
 from holdfast.scenario.world import World
+from support.tests.checks.watch.test_command import wait_for
 
 pytestmark = pytest.mark.process
 
@@ -72,3 +76,18 @@ def test_a_stop_condition_waits_for_the_command(tmp_path: Path) -> None:
         deploy(world, lambda _: (tmp_path / "stopped").touch())
 
     assert [command.outcome for command in read_commands(tmp_path)] == ["succeeded"]
+
+
+@pytest.mark.parametrize("has_caller_died", [False, True])
+def test_only_a_users_signal_reaches_the_command(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, *, has_caller_died: bool
+) -> None:
+    monkeypatch.setattr(interrupts, "_STOPPING", threading.Event())
+    monkeypatch.setattr(interrupts, "has_caller_died", lambda: has_caller_died)
+    world = world_with("trap 'exit 7' INT; echo ready; until [ -e go ]; do sleep 0.02; done")
+    with pytest.raises(KeyboardInterrupt):
+        deploy(world, lambda text: "ready" in text and signal.raise_signal(signal.SIGTERM))
+    (tmp_path / "go").touch()
+    wait_for(lambda: read_commands(tmp_path)[0].exit_code is not None)
+
+    assert read_commands(tmp_path)[0].exit_code == (0 if has_caller_died else 7)

@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+import base64
 import shlex
+from unittest.mock import MagicMock
 
 import pytest
 
-from holdfast.checks.watch.masking import CommandMasker
+from holdfast.checks.watch.masking import CommandMasker, read_secrets
 
 SECRET = "tiger4lily"
 
@@ -18,6 +20,7 @@ SECRET = "tiger4lily"
         "helm upgrade --set=image.tag=2,db.rootPassword=%s,replicas=3",
         "helm upgrade --set 'db.pass=%s'",
         """helm upgrade --set-json 'db={"apiKey": "%s"}'""",
+        "helm upgrade --set passwords.db=%s",
         "helm upgrade --kube-token %s",
         "kubectl create secret generic db --from-literal=value=%s",
         "migrate postgres://shop:%s@db/shop",
@@ -51,3 +54,32 @@ def test_both_values_of_a_rotated_secret_are_masked() -> None:
     masker.refresh()
 
     assert "value" not in masker.mask("from old-value to new-value")
+
+
+@pytest.mark.parametrize(
+    ("key", "value"),
+    [
+        ("DATABASE_URL", "postgres://shop:%s@db/shop"),
+        (".env", "DEBUG=false\nAPI_KEY=%s\n"),
+        ("config.json", '{"password": "%s"}'),
+        ("PASSWORD_DB", "%s"),
+        ("keyfile", "%s"),
+    ],
+)
+def test_a_secret_within_a_stored_value_is_masked(key: str, value: str) -> None:
+    cluster = MagicMock()
+    cluster.list.return_value = [
+        {"metadata": {"name": "x"}, "data": {key: base64.b64encode((value % SECRET).encode())}}
+    ]
+    masker = CommandMasker(["deploy"], {}, lambda: read_secrets(cluster, ["shop"]).values())
+    masker.refresh()
+
+    assert SECRET not in masker.mask(f"using {SECRET} now")
+
+
+@pytest.mark.parametrize("text", ["\x1b[36mpassword\x1b[0m: daylily", "\x1b[01;31m\x1b[Ktiger\x1b[m\x1b[K4lily"])
+def test_colours_do_not_hide_a_secret(text: str) -> None:
+    masker = CommandMasker(["deploy"], {"API_TOKEN": SECRET}, list)
+
+    assert "lily" not in masker.mask(text)
+    assert masker.mask("\x1b[32mdone\x1b[0m") == "\x1b[32mdone\x1b[0m"
