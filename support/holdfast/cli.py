@@ -54,7 +54,7 @@ def _test(options: argparse.Namespace) -> int:
 def _watch(options: argparse.Namespace) -> int:
     """Run `holdfast watch`. However that ends, its last line says what has become of the team's command."""
     with gc_paused():
-        from holdfast.commands.watch.run import Watch, WatchRequest
+        from holdfast.commands.watch.run import Watch, WatchRequest, exit_code
 
     os.environ.pop(_NOTIFY_VARIABLE, None)
     options.environment.pop(_NOTIFY_VARIABLE, None)
@@ -73,7 +73,10 @@ def _watch(options: argparse.Namespace) -> int:
     )
     watch = Watch(request)
     try:
-        return _run_command(argparse.Namespace(run=lambda _: watch.run()))
+        code = _run_command(argparse.Namespace(run=lambda _: watch.run()))
+        if watch.record and watch.record.outcome != "not run":  # the report may have failed, as on a full disk
+            return exit_code(code, watch.record, interrupted=code == ExitCode.INTERRUPTED)
+        return code
     finally:
         if watch.record:
             ProgressReporter().say(str(watch.record))

@@ -98,6 +98,8 @@ def _interpret_unquoted(value: Any, text: str, key_path: yaml_files.YamlKeyPath)
         raise ValueError('has curly quotes, which would be a part of the text: use straight ones (")')
     if text != text.strip(_INVISIBLE) or re.search(f":[{_INVISIBLE}]", text):
         raise ValueError("has a no-break or zero-width space: use an ordinary one")
+    if key_path[:1] == ("commands",) and len(key_path) > 1:
+        return text
     return _preserve_digits(value, text, key_path) if type(value) in (int, float) else value
 
 

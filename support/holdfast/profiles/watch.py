@@ -48,6 +48,9 @@ def _validate_command(value: Any) -> list[str]:
     arguments = [str(argument) if type(argument) is int else argument for argument in value]
     if not all(isinstance(argument, str) and "\0" not in argument for argument in arguments) or not arguments[0]:
         raise ValueError("each argument must be a string, and the first names the program; quote other values")
+    has_shell = any(re.fullmatch("-[a-z]*c", argument) for argument in arguments)
+    if not has_shell and any(re.search(r"\$\{\w+\}", argument) for argument in arguments):
+        raise ValueError("a ${VARIABLE} would be passed on as it is; name a script, or write [sh, -c, '...']")
     return arguments
 
 

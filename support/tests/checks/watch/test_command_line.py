@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import errno
 import os
 from collections.abc import Iterator
 from pathlib import Path
@@ -14,8 +15,8 @@ from pydantic import ValidationError
 from holdfast import cli
 from holdfast.base.errors import ExitCode
 from holdfast.commands.watch.plan import plan_traffic
-from holdfast.commands.watch.run import exit_code
-from holdfast.profiles import Profile
+from holdfast.commands.watch.run import Watch, exit_code
+from holdfast.profiles import Profile, load_profile
 from holdfast.profiles.watch import WatchLimits, parse_duration
 from holdfast.report.commands import CommandRecord, Outcome
 
@@ -125,3 +126,24 @@ def test_durations_and_defaults() -> None:
 )
 def test_exit_codes(outcome: Outcome, of_behave: int, expected: int) -> None:
     assert exit_code(of_behave, CommandRecord("deploy", outcome), interrupted=False) == expected
+
+
+@pytest.mark.parametrize(("outcome", "expected"), [("succeeded", 1), ("failed", 23), ("not run", 16)])
+def test_a_full_disk_after_the_command_does_not_claim_that_it_was_not_run(outcome: Outcome, expected: int) -> None:
+    with (
+        patch.object(Watch, "run", side_effect=OSError(errno.ENOSPC, "full")),
+        patch.object(Watch, "record", CommandRecord("deploy", outcome)),
+    ):
+        assert cli.main(["watch", "--", "true"]) == expected
+
+
+def test_a_commands_arguments_keep_their_spelling(workspace: Path) -> None:
+    (workspace / "holdfast.yaml").write_text(PROFILE.replace("deployed", "1.10, 0x10, 0004, -0, true, null"))
+
+    assert " ".join(load_profile("./holdfast.yaml").commands["deploy"]) == "touch 1.10 0x10 0004 -0 true null"
+
+
+def test_a_variable_that_nothing_would_expand_is_rejected() -> None:
+    assert profile(commands={"deploy": ["bash", "-ec", "helm upgrade --set tag=${TAG}"]})
+    with pytest.raises(ValueError, match="would be passed on as it is"):
+        profile(commands={"deploy": ["helm", "upgrade", "--set", "password=${PASSWORD}"]})
