@@ -17,13 +17,17 @@ from holdfast.scenario.world import World
 _STALE_PRIMARY_S = 30.0  # how long after a fault a former primary may still confirm writes
 
 
+class UnknownChange:
+    """Marks a scenario in which the team has changed something. That may have been anything, even a restore."""
+
+
 def data_at_risk_until(system: Installation) -> float:
     """Return the last moment, on holdfast's clock, at which a fault may have lost a confirmed write.
 
     That is -inf if no fault could lose one, and inf while a fault lasts or if its end is not known.
     """
     world = system.left_data.world
-    if not isinstance(world, World):
+    if not isinstance(world, World) or world.things.find(UnknownChange):
         return inf
     injector = find_injector(world)
     if injector is None or not injector.injected:

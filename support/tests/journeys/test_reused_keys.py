@@ -217,6 +217,8 @@ def test_which_faults_may_lose_a_write(lab, name):
         Injector(world, None, None, {}, {}, has_injected=True, injected=[InjectedFault(fault, hit, 100.0)])
     )
     assert data_loss_window.data_at_risk_until(world.installation) == (130.0 if may else -inf)
+    world.things.put(data_loss_window.UnknownChange())
+    assert data_loss_window.data_at_risk_until(world.installation) == inf
 
 
 def test_the_injector_notes_when_each_fault_was_over(monkeypatch):

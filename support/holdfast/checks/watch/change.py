@@ -19,6 +19,7 @@ from holdfast.checks.watch.changes.recorder import QUIET_S, ChangeRecorder, reco
 from holdfast.checks.watch.endurance import keep_measuring
 from holdfast.checks.workloads import rollout
 from holdfast.faults.base import Fault, Injection, Marker, NothingToRevert
+from holdfast.journeys.data_loss_window import UnknownChange
 from holdfast.report.attach import attach_text
 from holdfast.report.caveats import attach_caveat
 from holdfast.report.watch_figures import attach_change_summary
@@ -106,6 +107,7 @@ def measure_change(world: World, change: WatchedChange, settle_timeout_s: float)
         for marker in markers:
             marker.mark(before)
         started_at = SYSTEM_CLOCK.now()
+        world.things.put(UnknownChange())
         change.begin()
         try:
             recorder.mark("start", f"{change.title} started", kind="fault")
