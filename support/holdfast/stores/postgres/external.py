@@ -40,7 +40,6 @@ SELECT to_regproc('aurora_version') IS NULL AND has_function_privilege('pg_curre
 """
 _NO_TIMELINE = "''::text"
 _IS_SYNCHRONOUS = "SELECT current_setting('synchronous_standby_names') <> ''"
-_IN_USE = "SELECT EXISTS (SELECT FROM holdfast.ledger WHERE at > now() - interval '30 seconds')"
 # This fails on a replica, on purpose. After a failover, DNS may still return a replica, which lacks the last rows.
 _TABLE_ON_PRIMARY = "(SELECT * FROM {} WHERE txid_current() > 0) AS own"
 _NO_TABLE = ("42P01", "3F000")  # SQLSTATE undefined_table, invalid_schema_name
@@ -154,9 +153,7 @@ class ExternalPostgres(PostgresBase, OutsideStore, ReportsOtherRisks):
 
         A run in another cluster shares no Lease with this one. If its table were dropped, it would report data loss.
         """
-        ledger_id = self.ledger_table.current_ledger()
-        owner_run = ledger_id.rpartition("-")[0]
-        if ledger_id and owner_run != self.system.run and self.writer_sql.value(self.leader_address, _IN_USE):
+        if owner_run := self.ledger_table.other_writing_run(self.system.run):
             raise unsafe_target(
                 f"Another run ({owner_run}) is writing to {self.table} at {self.address}.",
                 "Nothing was written. Wait for that run to end, or give each cluster a separate database (`account`).",

@@ -97,6 +97,7 @@ WITH gone AS (
 """
 _DELETE_ALL_RUNS = "WITH gone AS (DELETE FROM {table} WHERE {owns_row} RETURNING 1) SELECT count(*) FROM gone"
 _TABLE_LEDGER = f"SELECT CASE WHEN {OWNS_TABLE} THEN {TABLE_COMMENT} ELSE '' END"
+_IN_USE = "SELECT EXISTS (SELECT FROM holdfast.ledger WHERE at > now() - interval '30 seconds')"
 _TIMEOUT_S = 10.0  # deleting a few thousand rows without an index takes far less than a second
 _USE_OWN_DATABASE = "Give holdfast a database of its own, and name it as `database` in the profile's `account`."
 _FORBIDDEN = "42501"  # SQLSTATE insufficient_privilege
@@ -148,6 +149,12 @@ class PostgresLedgerTable:
     def current_ledger(self) -> str:
         """Return the ledger id for which a run created the test table, or "" if no run did. Raises SqlError."""
         return "" if self._schema else str(self._sql.value(self._primary_address, _TABLE_LEDGER, within=_TIMEOUT_S))
+
+    def other_writing_run(self, own_run: str) -> str:
+        """Return the other run that has written to its test table in the last 30 seconds, or "". Raises SqlError."""
+        owner_run = self.current_ledger().rpartition("-")[0]
+        is_in_use = owner_run not in ("", own_run) and self._sql.value(self._primary_address, _IN_USE)
+        return owner_run if is_in_use else ""
 
     def create(self, ledger: str, timeline: str = TIMELINE) -> None:
         """Recreate the test table, unless the team provides one. `timeline` is the SQL for the server's timeline.

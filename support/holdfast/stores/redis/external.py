@@ -185,7 +185,7 @@ class ExternalRedis(OutsideStore, RespWorkload, ReportsConnectionLimits):
 
     def _delete_test_keys(self, traffic: Traffic) -> None:
         """Delete the key of every write that this traffic attempted."""
-        written = [keys.key_of(self.entry.key_prefix, traffic.ledger, attempt) for attempt in traffic.attempts(DIRECT)]
+        written = keys.written_keys(self.entry.key_prefix, traffic, DIRECT)
         keys.delete(self._send_to_primary, written)
 
     def _send_to_primary(self, *commands: Sequence[str], within: float = QUERY_TIMEOUT_S) -> list[Any]:

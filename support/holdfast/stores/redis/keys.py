@@ -20,7 +20,7 @@ from holdfast.observer.plan import MAX_PROBE_RUN_S
 from holdfast.report.caveats import attach_caveat
 from holdfast.scenario.guards.safety import MEMBER_QUERY_TIMEOUT_S
 from holdfast.scenario.platform.installation import Installation
-from holdfast.scenario.traffic import DIRECT
+from holdfast.scenario.traffic import DIRECT, Traffic
 from holdfast.verdicts.attempts import Attempt
 from holdfast.verdicts.ledger import StoredRow, row_of_note
 
@@ -38,7 +38,21 @@ _BATCH_SIZE = 500  # keys per MGET or DEL
 
 def key_of(prefix: str, ledger: str, attempt: Attempt) -> str:
     """Return the Redis key that a write attempt used."""
-    return f"{prefix}{ledger}:{attempt.probe}:{attempt.seq:06d}"
+    return _key(prefix, ledger, attempt.probe, attempt.seq)
+
+
+def _key(prefix: str, ledger: str, probe: str, seq: int) -> str:
+    return f"{prefix}{ledger}:{probe}:{seq:06d}"
+
+
+def written_keys(prefix: str, traffic: Traffic, *probes: str) -> list[str]:
+    """Return every key that these probes may have written, including those of an observer that was lost."""
+    journal = traffic.run.journal
+    keys = [key_of(prefix, traffic.ledger, attempt) for attempt in (*traffic.attempts(*probes), *journal.set_aside)]
+    for numbers in journal.unrecorded:
+        for probe in journal.rates:
+            keys.extend(_key(prefix, traffic.ledger, probe, seq) for seq in numbers)
+    return keys
 
 
 def lifetime_settings() -> dict[str, int]:

@@ -109,9 +109,7 @@ def start_write_probes(system: Installation) -> Traffic:
     # Clean-ups run in reverse order, so this one runs after the probes have stopped and the cache has recovered.
     system.clean_up(
         "remove the keys of the writers",
-        lambda: remove(
-            redis, [_attempt_key(redis, ledger, attempt) for attempt in writers.attempts(*probe_names)], leftover_record
-        ),
+        lambda: remove(redis, test_keys.written_keys(redis.key(""), writers, *probe_names), leftover_record),
     )
     return writers
 
@@ -124,11 +122,6 @@ def remove(redis: Redis, keys: Sequence[str], leftover_record: LeftoverCounter) 
 def _key_settings(redis: Redis) -> dict[str, Any]:
     """Return the probe settings for the key prefix, and for how many bytes of memory to leave free."""
     return {"prefix": redis.key(""), "reserve": 0 if redis.system.profile.allow.data_loss else RESERVE_BYTES}
-
-
-def _attempt_key(redis: Redis, ledger: str, attempt: Attempt) -> str:
-    """Return the Redis key that a write attempt used."""
-    return test_keys.key_of(redis.key(""), ledger, attempt)
 
 
 def start_node_local_probe(redis: Redis, traffic: Traffic, master: Pod) -> str:
