@@ -237,7 +237,7 @@ def _add_watch_options(watch: argparse.ArgumentParser) -> None:
     watch.epilog = (
         "These flags override the limits under `watch` in the profile. If you limit neither downtime nor failures, "
         "the default is --max-downtime 2s --max-failed 0. Losing a confirmed write always fails the watch. "
-        "Example: holdfast watch --max-downtime 0s -- helm upgrade shop ./chart --wait"
+        "Example: holdfast watch --max-downtime 0s -- helm upgrade web ./chart --wait"
     )
     watch.add_argument(
         "arguments", nargs=argparse.REMAINDER, metavar="COMMAND", help="your command; it runs once, without a shell"

@@ -27,7 +27,7 @@ def data_at_risk_until(system: Installation) -> float:
     That is -inf if no fault could lose one, and inf while a fault lasts or if its end is not known.
     """
     world = system.left_data.world
-    if not isinstance(world, World) or world.things.find(UnknownChange):
+    if not isinstance(world, World) or world.things.find(UnknownChange) is not None:
         return inf
     injector = find_injector(world)
     if injector is None or not injector.injected:

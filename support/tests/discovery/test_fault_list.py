@@ -223,6 +223,18 @@ def test_a_teams_own_steps_are_never_left_out(monkeypatch: pytest.MonkeyPatch) -
     assert lines[-1].endswith("prices/prices.feature:11: Scenario: Only its tag tells")
 
 
+def test_a_teams_command_is_listed_without_its_arguments(monkeypatch: pytest.MonkeyPatch) -> None:
+    file = workspace_dir() / "features" / "release.feature"
+    step = 'the command "deploy" is run'
+    feature = parse_feature(f"Feature: A\n@disruptive\nScenario: B\nWhen {step}\n", filename=str(file))
+    monkeypatch.setattr(profile_check, "features_that_may_run", lambda: [(file, feature)])
+    monkeypatch.setattr(feature_targets, "is_user_feature", lambda _: True)
+    workloads = {"site": {"deployment": "site", "replicas": 2}}
+    lines = listed(made.website(), {"promises": [], "workloads": workloads, "commands": {"deploy": ["true", "sesame"]}})
+    assert row(lines, step) == ["once", "the profile's command (not reverted)", 'whatever "deploy" changes']
+    assert "sesame" not in "".join(lines)
+
+
 def test_pods_that_two_entries_share_are_listed_once() -> None:
     cache = {"statefulset": "sessions", "replicas": 3}
     body = {"promises": ["redis"], "redis": {"sessions": cache | {"sentinel": cache}}}
