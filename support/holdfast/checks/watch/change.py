@@ -61,7 +61,7 @@ class ChangeResult:
     seconds: float  # from its start until nothing was pending any more, or until holdfast stopped waiting
     unsettled: Explanation | None = None
     rotated_credentials: Sequence[str] = ()  # each `<secret>/<key>` of holdfast's own that has a new value
-    was_seen: bool = True  # whether anything changed in the cluster
+    cluster_changed: bool = True  # whether anything changed in the cluster
 
 
 @dataclass(frozen=True, slots=True)
@@ -133,7 +133,9 @@ def measure_change(world: World, change: WatchedChange, settle_timeout_s: float)
         incident.recovery_budget = NOT_DERIVED
         incident.ready_pods_before = ready_pods
         world.incident = incident
-    result = ChangeResult(number, busy_until - started_at, unsettled, rotated, was_seen=not log.no_change_notes())
+    result = ChangeResult(
+        number, busy_until - started_at, unsettled, rotated, cluster_changed=not log.no_change_notes()
+    )
     world.things.put(result)
     return result
 
@@ -189,5 +191,5 @@ def assert_deployment_complete(world: World, limit: float) -> None:
         raise Broken(Explanation(headline, observations=result.unsettled.observations if result.unsettled else ()))
     elif result.unsettled:
         raise Unknown(result.unsettled)
-    elif not result.was_seen:
+    elif not result.cluster_changed:
         raise Unknown("No change was seen in the cluster, so there is no deployment to judge.")

@@ -13,9 +13,11 @@ from types import FrameType
 
 from holdfast.base import interrupts
 from holdfast.base.errors import ExitCode, ExplainedError, Refusal, Skipped, Unknown, full_explanation_of
+from holdfast.base.explanation import Explanation
 from holdfast.base.paths import workspace_dir
 from holdfast.checks.watch.change import POLL_INTERVAL_S, ChangeResult, TeamChange, measure_change
 from holdfast.checks.watch.command import CommandSpec, TeamCommand
+from holdfast.checks.watch.judging import find_long_pause
 from holdfast.checks.watch.masking import CommandMasker, read_secrets, secrets_in_arguments
 from holdfast.checks.watch.output import Show
 from holdfast.faults.intents import ByItself
@@ -67,8 +69,15 @@ def run_command(world: World, name: str, scenario_id: str, show: Show) -> None:
     if change.was_signalled:
         interrupts.raise_keyboard_interrupt(signal.SIGINT, None)
     injector(world).has_injected = True  # so that later steps have something to judge
-    if result.unsettled:
-        world.contradiction = result.unsettled  # the Then steps can still fail, but the scenario cannot pass
+    if doubt := result.unsettled or _find_pause_in_traffic(world):
+        world.contradiction = doubt  # the Then steps can still fail, but the scenario cannot pass
+
+
+def _find_pause_in_traffic(world: World) -> Explanation | None:
+    for traffic in world.all_traffic:
+        if not traffic.running_probes.stopped and (pause := find_long_pause(traffic.run.read())):
+            return pause
+    return None
 
 
 def _record_file_for(world: World, spec: CommandSpec, scenario_id: str) -> Path:

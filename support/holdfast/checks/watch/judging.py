@@ -23,7 +23,7 @@ from holdfast.scenario.incident import incident_of
 from holdfast.scenario.inspections.comparison import has_no_differences
 from holdfast.scenario.judging.outages import unreported_outages
 from holdfast.scenario.world import World
-from holdfast.verdicts.attempts import measure_unobserved_time
+from holdfast.verdicts.attempts import Journal, measure_unobserved_time
 from holdfast.verdicts.unobserved import require_observed
 from holdfast.verdicts.verdict import describe_own_failures
 
@@ -173,11 +173,15 @@ def _require_evidence(world: World, statistics: served.RequestStatistics, tolera
 
 
 def _require_no_long_pause(world: World, tolerated_s: float) -> None:
-    """Raise Unknown if the observer was held up, or got only the status 429, for long enough to hide an outage.
+    if pause := find_long_pause(world.traffic.stop(), tolerated_s):
+        raise Unknown(pause)
+
+
+def find_long_pause(journal: Journal, tolerated_s: float = 0.0) -> Explanation | None:
+    """Describe a period that could hide an outage, because the observer was held up or got only the status 429.
 
     The usual check allows for pauses of 1 % of the time, which is 36 s in an hour.
     """
-    journal = world.traffic.stop()
     for probe, rate in journal.planned_rates.items():
         throttled = [attempt for attempt in journal.throttled if attempt.probe == probe]
         set_aside = [attempt for attempt in journal.set_aside if attempt.probe == probe]
@@ -191,7 +195,8 @@ def _require_no_long_pause(world: World, tolerated_s: float) -> None:
             remedy = "Check whether the change has tightened that limit. Otherwise lower `most_per_second`."
         else:
             reason, remedy = "the observer sent no request", "Check your own monitoring for that time."
-        raise Unknown(Explanation(f"A failure may have been missed: for {pause_s:.1f} s, {reason}.", remedies=[remedy]))
+        return Explanation(f"A failure may have been missed: for {pause_s:.1f} s, {reason}.", remedies=[remedy])
+    return None
 
 
 @contextmanager

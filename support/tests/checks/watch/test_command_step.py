@@ -20,6 +20,7 @@ from holdfast.report.commands import has_failed_command, read_commands
 from holdfast.scenario.suite import OncePerRun
 from holdfast.scenario.world import World
 from support.tests.checks.watch.test_command import wait_for
+from support.tests.checks.watch.test_judging import watched
 
 pytestmark = pytest.mark.process
 
@@ -91,3 +92,13 @@ def test_only_a_users_signal_reaches_the_command(
     wait_for(lambda: read_commands(tmp_path)[0].exit_code is not None)
 
     assert read_commands(tmp_path)[0].exit_code == (0 if has_caller_died else 7)
+
+
+@pytest.mark.parametrize("throttled", [range(0), range(500, 550)], ids=["served", "status 429"])
+def test_a_command_that_leaves_only_rate_limited_requests_cannot_pass(monkeypatch, throttled) -> None:
+    monkeypatch.setattr(command_step, "warm_up", MagicMock())
+    journal = watched(throttled=throttled).traffic.stop()
+    world = world_with("true")
+    world.traffic = MagicMock(**{"running_probes.stopped": False, "run.read.return_value": journal})
+    deploy(world)
+    assert bool(world.contradiction) is bool(throttled)

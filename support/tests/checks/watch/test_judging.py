@@ -114,7 +114,7 @@ def test_settling() -> None:
     assert verdict(judging.require_settled, watched(unsettled=Explanation("stuck"))) == "inconclusive"
     assert verdict(assert_deployment_complete, watched(), 60) == "kept"
     assert verdict(assert_deployment_complete, watched(), 20) == "broken"
-    assert verdict(assert_deployment_complete, watched(was_seen=False), 60) == "inconclusive"
+    assert verdict(assert_deployment_complete, watched(cluster_changed=False), 60) == "inconclusive"
 
 
 @pytest.mark.parametrize(
