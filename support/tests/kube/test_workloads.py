@@ -73,7 +73,7 @@ def test_only_schedulable_nodes_count(spec: dict[str, Any], used: str, counts: b
     cluster.objects["nodes", None, "one"]["spec"] = spec
     for number in range(3):
         cluster.objects["pods", NS, f"db-{number}"]["spec"] = {"nodeName": used}
-    profile = fake(cluster=fake(namespace=NS), entries=PARTS, web={})
+    profile = fake(cluster=fake(namespace=NS), entries=PARTS, web={}, namespace_of=lambda _: NS)
     lacking = NeedsChecker(cluster.as_cluster(), fake(), profile).why_unmet(needs(["needs.nodes.3"]))
     assert lacking == ("" if counts else "needs 3 nodes, 2 are ready and neither cordoned nor tainted")
 

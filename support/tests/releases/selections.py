@@ -16,7 +16,7 @@ from holdfast.base.catalogue import promise_ids_by_tag
 from holdfast.base.feature_files import read
 from holdfast.base.former_names import released_text_of
 from holdfast.report.labels import bare_name_of, history_id_of, name_of
-from holdfast.runner import shared_faults
+from holdfast.runner import on_request, shared_faults
 from holdfast.runner.order import is_scenario_selected
 from holdfast.runner.reading.selection import extend_name_filter, parse_behave_config
 from holdfast.runner.tags import expand_tag_aliases
@@ -43,6 +43,9 @@ class Selector:
             scenario.mark_skipped = partial(setattr, scenario, "should_skip", True)
         with contextlib.redirect_stdout(io.StringIO()):
             shared_faults.assign_steps_to_promises([SimpleNamespace(walk_scenarios=lambda: copies)], config)
+        shipped = SimpleNamespace(walk_scenarios=lambda: copies, filename=self.features[0].filename)
+        if any(on_request.TAG in scenario.effective_tags for scenario in copies):
+            on_request.deselect_unrequested([shipped], {}, config)
         return {
             history_id_of(scenario): describe(scenario) for scenario in copies if is_scenario_selected(scenario, config)
         }

@@ -148,7 +148,7 @@ def test_the_chat_has_the_verdict_also_without_a_report(test: Test, monkeypatch:
 def test_the_chat_is_notified_once_when_faults_begin(test: Test, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(lifecycle, "open_fault_session", MagicMock())
     cluster, profile = MagicMock(context="staging"), MagicMock()
-    profile.cluster.namespace = "shop"
+    profile.fault_namespaces = ["shop"]
 
     def break_things() -> None:
         for _ in range(2):  # workers

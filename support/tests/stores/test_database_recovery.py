@@ -231,6 +231,10 @@ def test_writes_after_the_observer_was_lost_are_neither_confirmed_nor_phantoms()
             def attempts() -> Sequence[Attempt]:
                 return sales("ok", "ok")
 
+            @staticmethod
+            def is_unrecorded(*_) -> bool:
+                return False
+
     from holdfast.verdicts.ledger import StoredRow
 
     traffic = Traffic(cast(Any, Run()), "l", "sales")
