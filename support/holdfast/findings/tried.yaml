@@ -9,6 +9,9 @@
 - recipes: [new-budget, prestop-pause, readiness-times, liveness-times, rolling-update, scale-up]
   installations: [application Deployment]
   test: acceptance/test_c_fixes.py::test_the_printed_fix_turns_it_green
+- recipes: [readiness-without-dependency]
+  installations: [application Deployment]
+  test: acceptance/test_c_fixes.py::test_the_printed_fix_turns_it_green
 - recipes: [postgres-unbounded-slot, session-commit]
   installations: [single postgres]
   test: acceptance/test_c_fixes.py::test_the_printed_fix_turns_it_green
