@@ -9,6 +9,6 @@ Feature: A website during a cluster upgrade
 
     @WB-117 @critical @disruptive @needs.nodes.2 @needs.drain
     Scenario: Customers are served while each node is drained in turn
-      Given customers are looking at pages
+      Given customers are using the website
       When each worker node is drained in turn
       Then customers are served throughout, except for up to 30 seconds when a primary moves

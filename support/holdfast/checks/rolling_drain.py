@@ -198,7 +198,8 @@ def _drain_and_recover(incident: RollingDrain, node: str) -> DrainResult:
     _await_service(incident, traffic.run.mark(f"emptied {node}"), f"while {node} was out of service")
     if stranded := _pods_without_node(system):
         attach_caveat(
-            f"In a real upgrade, {', '.join(stranded)} would be down until {node} is back: no other node fits."
+            f"{', '.join(stranded)} stayed down while {node} was cordoned, because no other node fits. "
+            "The test traffic worked without them, but other requests may not."
         )
 
     injector(world).end(incident.injection, [traffic.run])

@@ -14,4 +14,4 @@ web:
     actions:
       opens the checkout: {get: /checkout, expect: {contains: Ready to pay}}
     journey: {again: opens the checkout}
-allow: {node_agent: Only tests run on these nodes.}
+allow: {node_agent: Only tests run on these nodes., cordon: Only tests run on these nodes.}
