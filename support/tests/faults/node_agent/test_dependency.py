@@ -80,6 +80,7 @@ def test_packets_that_are_no_call_prove_nothing(node: Node, pods: Pods, delay_s:
         fault = begin(node, [pods.victim], at(far), delay_s)
         far.send(b"unasked")
         near.shutdown(socket.SHUT_WR)
+        time.sleep(0.5)  # after 0.2 s, Linux sends a dropped FIN again, and adds the flag PSH
         with pytest.raises(FaultFailed, match="it sent no call"):
             fault.verify_injected(node.as_cluster(), 0.2)
 

@@ -47,6 +47,7 @@ _DROP, _ACCEPT, _GOTO = 0, 1, -4
 _EQUAL, _NOT_EQUAL, _LESS = 0, 1, 2
 _TCP_FLAGS_OFFSET = 13
 _SYN, _PUSH = 0x02, 0x08  # the flags of a new connection, and of the last packet of each write
+_FIN = 0x01
 _LOOPBACK = struct.pack("I", 1)
 _RANDOM_RANGE = 10_000
 
@@ -150,8 +151,9 @@ class CallTable(Table):
         content += [self._chain_message(CALLS), self._chain_message(_ANSWERS)]
         for direction, key in _DEVICE.items():
             content.append(self._rule_message(direction, _match_meta(key, _LOOPBACK), _verdict(_ACCEPT)))
-        # An idle connection's keep-alive packets have neither flag.
-        content.append(self._rule_message(CALLS, _match_any_flag(_SYN | _PUSH), _expression("counter")))
+        # An idle connection's keep-alive packets have neither flag. Its FIN gets PSH when Linux retries it.
+        is_call = _match_any_flag(_SYN | _PUSH) + _match_no_flag(_FIN)
+        content.append(self._rule_message(CALLS, is_call, _expression("counter")))
         if self._queue is None:
             content.extend(self._rule_message(chain, _verdict(_DROP)) for chain in (CALLS, _ANSWERS))
         else:  # handshakes and acknowledgements stay fast, as those of a busy server do
@@ -222,9 +224,19 @@ def _match_ports(offset: int, ports: Sequence[int]) -> list[bytes]:
 
 def _match_any_flag(flags: int) -> bytes:
     """Encode an nftables match on TCP packets that have at least one of these flags."""
+    return _load_flags(flags) + _compare(bytes(1), _NOT_EQUAL)
+
+
+def _match_no_flag(flags: int) -> bytes:
+    """Encode an nftables match on TCP packets that have none of these flags."""
+    return _load_flags(flags) + _compare(bytes(1))
+
+
+def _load_flags(flags: int) -> bytes:
+    """Encode the nftables expressions that put only these flags of a TCP packet into register 1."""
     loaded = _expression("payload", 1, _TRANSPORT, _TCP_FLAGS_OFFSET, 1)
     masked = _expression("bitwise", 1, 1, 1, attribute(1, bytes([flags])), attribute(1, bytes(1)))
-    return loaded + masked + _compare(bytes(1), _NOT_EQUAL)
+    return loaded + masked
 
 
 def _send_to_queue(number: int) -> bytes:
