@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from math import inf
 from typing import Any, TextIO
 
 from holdfast.base.terminal import is_interactive_terminal, write
 from holdfast.report.model import VERDICTS, PromiseReport, RunReport
-from holdfast.report.outages import describe_outage
+from holdfast.report.outages import FaultOutage, PublishedOutage, describe_outage, format_outage_duration
 from holdfast.report.verdict import verdict_label
 from holdfast.runner.console.screen import colourize, fit_to_width, is_coloured, terminal_size_of
 
@@ -116,6 +117,22 @@ def _describe_outage(run: RunReport, report: PromiseReport) -> str:
     if all(outage.is_pause for outage in outages) and verdict == "kept":
         return "no request failed"
     outages = [outage for outage in outages if not outage.is_pause] or outages
-    worst = max(outages, key=lambda outage: (outage.promised is not None, inf if outage.most is None else outage.most))
+    worst = max(outages, key=lambda outage: (outage.promised is not None, _upper_bound(outage)))
     limit = "" if worst.promised is None else f", limit {worst.promised:g} s"
+    if worst.after:
+        return _describe_recovery(worst, records) + limit
     return describe_outage(worst, "down for ") + limit
+
+
+def _describe_recovery(recovery: PublishedOutage, records: Sequence[FaultOutage]) -> str:
+    """Describe a time that counts from the end of a fault. The whole outage comes first, if it was measured."""
+    text = f"recovery {format_outage_duration(recovery)}"
+    unlimited = [record.outage for record in records if record.outage.promised is None]
+    whole = [outage for outage in unlimited if not outage.after and not outage.is_pause]
+    if not whole or recovery.most is None:
+        return text
+    return f"outage {format_outage_duration(max(whole, key=_upper_bound))}; {text}"
+
+
+def _upper_bound(outage: PublishedOutage) -> float:
+    return inf if outage.most is None else outage.most

@@ -12,16 +12,16 @@ from holdfast.report.verdict import PromiseResults, RunVerdict, ScenarioResult
 from holdfast.runner.console.promises import print_table
 
 
-def outage_of(least, most, failed=None):
-    return PublishedOutage("", least, most, 30, 9, failed=failed)
+def outage_of(least, most, failed=None, after="", limit=30):
+    return PublishedOutage("", least, most, limit, 9, failed=failed, after=after)
 
 
-def table(statuses, outages=None, restores=()):
+def table(statuses, outages=None, restores=(), further=()):
     """One scenario for each promise; `outages`: by promise, the bounds against a limit of 30 s."""
     judged, checks = [], []
     for name, status in statuses.items():
         result = ScenarioResult(name, status, [name], folder="web", subject="blog of staging", uuid=name)
-        bounds = [outages[name]] if name in (outages or ()) else []
+        bounds = [outages[name], *further] if name in (outages or ()) else []
         judged.append(PromiseResults(name, 1, [result], result.subject))
         checks.append(
             ScenarioReport(
@@ -46,6 +46,13 @@ def test_failures_come_first_and_each_outage_is_shown_with_its_promise():
 
 def test_no_downtime_is_shown_if_no_request_failed():
     assert table({"A-1": "passed"}, {"A-1": (0, 2.59, 0)})[1] == "kept A-1 no request failed Title of A-1."
+
+
+def test_a_recovery_time_is_not_shown_as_the_outage():
+    recovery, whole = {"A-1": (0, 0.35, 18, "the cache was back")}, (2, 3, 18, "", None)
+    assert "A-1 recovery at most 0.35 s, limit 30 s" in table({"A-1": "passed"}, recovery)[1]
+    lines = table({"A-1": "passed"}, recovery, further=[whole])
+    assert "A-1 outage 2.00 to 3.00 s; recovery at most 0.35 s, limit 30 s" in lines[1]
 
 
 def test_a_restore_shows_its_own_measurements():
