@@ -72,6 +72,8 @@ class AvailabilityMonitor:
                 endpoints = f" ({titles})" if len(probes) > 1 else ""
                 return state, f"{message}{endpoints}: {recent[affected[0]].reason}"
         if not recent or len(recent) < len(probes):
+            if self._poll_count == 1:  # it starts where the scenario has just read, so there may be nothing new
+                return "", ""
             return "unknown", f"not known whether {clients} are served: the observer has no recent results"
         return "served", f"{clients} are served"
 

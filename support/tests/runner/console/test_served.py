@@ -57,6 +57,7 @@ def test_the_state_reflects_the_attempts_since_the_last_poll(outcomes, told):
 def test_the_worst_endpoint_is_named():
     observed = FakeJournal("proxy")
     observed.add_attempts("ok")
+    assert observed.poll() == ("", ""), "the first poll is too early to miss a result"
     assert observed.poll()[0] == "unknown", "nothing is known of the proxy"
     observed.add_attempts("fail", probe="proxy")
     assert observed.poll()[1] == "customers are NOT served (through the proxy): connection refused"
