@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
-from holdfast.base.errors import Skipped, Unknown
+from holdfast.base.errors import Broken, Skipped, Unknown
 from holdfast.base.expect import expect
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Deadline
@@ -34,6 +34,7 @@ class UnreachableDependency:
     noun: str
     address: str = ""  # of a store outside the cluster
     has_proven_calls: bool = False  # whether the proof of the fault shows that the website called it
+    is_slow: bool = False  # whether it still answers
 
     @property
     def label(self) -> str:
@@ -101,11 +102,21 @@ def assert_responses_within(world: World, limit: float) -> None:
     )
     if doubt := traffic.run.journal.doubt:
         raise Unknown(doubt)
-    requests = RequestsDuringFault(attempts, _describe_slowest_request(attempts, dependency))
+    cause = _describe_slowest_request(attempts, dependency, traffic.specification.response_timeout_s)
+    requests = RequestsDuringFault(attempts, cause)
     traffic.step_results.response_limit_s = float(limit)
     failed = sum(not attempt.ok for attempt in attempts)
     attach_table("Waiting for an answer", ["figure", "value"], [("requests", str(requests)), ("errors", str(failed))])
-    expect(requests, are_answered_within(limit), f"Customers were left waiting for longer than {limit:g} s")
+    try:
+        expect(requests, are_answered_within(limit), f"Customers were left waiting for longer than {limit:g} s")
+    except Broken as error:
+        if dependency and dependency.has_proven_calls:
+            remedy = (
+                f"Give the website's calls to the {dependency.label} a timeout well below {limit:g} s. "
+                "It must cover connecting, waiting for the answer, and all retries."
+            )
+            error.explanation = replace(error.explanation, remedies=[remedy])
+        raise
     if dependency and not failed and all(attempt.seconds < _AFFECTED_LATENCY_S for attempt in attempts):
         if dependency.has_proven_calls:
             attach_caveat(
@@ -125,13 +136,19 @@ def assert_responses_within(world: World, limit: float) -> None:
         attach_caveat(f"No request needed the {dependency.label} while it was unreachable, so no timeout was tested.")
 
 
-def _describe_slowest_request(attempts: Sequence[Attempt], dependency: UnreachableDependency | None) -> str:
+def _describe_slowest_request(
+    attempts: Sequence[Attempt], dependency: UnreachableDependency | None, timeout_s: float
+) -> str:
     """Describe how the slowest request ended, which shows whose timeout fired. Return "" if that does not apply."""
     if dependency is None or not attempts:
         return ""
     longest = max(attempts, key=lambda attempt: attempt.seconds)
-    end = "success" if longest.ok else longest.error or f"status {longest.status}"
-    return f"customers waited while the {dependency.label} was silent, and the longest wait ended with {end}"
+    error = longest.error or f"status {longest.status}"
+    end = "succeeded" if longest.ok else f"failed ({error})"
+    if not longest.ok and longest.seconds >= timeout_s:
+        end += f"; holdfast itself waits only {timeout_s:g} s for an answer"
+    state = "slow" if dependency.is_slow else "silent"
+    return f"customers waited while the {dependency.label} was {state}, and the longest request {end}"
 
 
 def are_answered_within(limit: float) -> ComplaintMatcher[RequestsDuringFault]:

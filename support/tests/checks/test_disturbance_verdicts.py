@@ -138,6 +138,13 @@ def test_a_fast_error_passes_and_one_late_request_fails() -> None:
     assert broken.value.explanation.observations[1].startswith("1 of ")
 
 
+def test_a_long_wait_for_a_slow_dependency_advises_a_timeout() -> None:
+    dependency = UnreachableDependency('dependency "pay"', has_proven_calls=True, is_slow=True)
+    with raises_explained(Broken, observation="was slow, and the longest request failed .*waits only 20 s") as broken:
+        silence.assert_responses_within(with_(waited(21), dependency), 10)
+    assert 'the dependency "pay" a timeout well below 10 s' in broken.value.explanation.remedies[0]
+
+
 @pytest.mark.parametrize("since", [0, 100])
 def test_a_request_from_before_or_after_the_fault_does_not_count(since: float) -> None:
     answered(waited(20, attempts(SALES, 1, since)))

@@ -74,7 +74,7 @@ def disturb(world: World, name: str, seconds: float, delay_s: float | None = Non
             traffic.specification = replace(traffic.specification, max_rate=max_rate)
         if INDEPENDENT_PROBE not in traffic.specification.titles:
             _start_independent_page(cast(SiteInstallation, system), traffic)
-    world.things.put(UnreachableDependency(f'dependency "{name}"', has_proven_calls=True))
+    world.things.put(UnreachableDependency(f'dependency "{name}"', has_proven_calls=True, is_slow=bool(delay_s)))
     names = [pod.name for pod in pods]
     fault = DependencyDisturbed(settings, system.namespace, names, seconds, destination, float(delay_s or 0))
     inject_workload_fault(world, fault, pods)
