@@ -147,7 +147,7 @@ class Allow(Section):
         if host in (*self.fail_over, *self.faults_on, *self.test_data):
             return ""
         if "/" in host:
-            return _missing_opt_in("test_data", "it writes test data to", host)
+            return _missing_opt_in("test_data", "holdfast would write test data to", host)
         return f"the profile does not name {host} under `allow.test_data`"
 
     def why_no_faults_on(self, target: str) -> str:

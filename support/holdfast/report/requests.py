@@ -27,7 +27,7 @@ class RequestFigures:
         """Describe the failed requests, such as "3 of 1,200"."""
         counts = f"{self.failed:,} of {self.sent:,}"
         if self.failed_at_full_rate > self.failed:
-            return f"{counts} (about {self.failed_at_full_rate:,} at the full rate)"
+            return f"{counts} (about {self.failed_at_full_rate:,} would have failed at the full rate)"
         return counts
 
     def describe_latency(self) -> str:

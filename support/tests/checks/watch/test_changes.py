@@ -260,6 +260,7 @@ def test_nodes_are_recorded():
     recording.after(2, node("a", cordoned=True, ready=False))
     recording.after(2, gone=["a"])
     assert recording.changes() == ["node a cordoned", "node b added", "node a not ready", "node a removed"]
+    assert recording.log.summary() == ["Nodes: 1 node added, 1 cordoned, 1 not ready, 1 removed (node a, node b)"]
 
 
 def test_an_outage_of_the_api_is_reported_and_caught_up_with():

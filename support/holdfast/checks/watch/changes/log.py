@@ -20,6 +20,7 @@ _MAX_NAMED_GROUPS = 6
 _STORED_AT_EACH_END = 150  # of each group
 _MAX_MOMENTS = 400  # of each group
 _MAX_IMAGES_IN_SUMMARY = 3
+_MAX_NODES_IN_SUMMARY = 3
 # A summary leaves out the first of each pair if it has the second, since they usually come together.
 _IMPLIED_BY = {
     ChangeKind.POD_READY: ChangeKind.POD_CREATED,
@@ -84,7 +85,14 @@ class ChangeGroup:
             else:
                 parts.append(f"{counted(count, kind.noun)} {kind.verb}")
                 previous_noun = kind.noun
-        return f"{self.name}: {', '.join(parts)}"
+        line = f"{self.name}: {', '.join(parts)}"
+        return f"{line} ({self._first_targets()})" if self.name == NODES else line
+
+    def _first_targets(self) -> str:
+        """List the first few objects that have changed, such as "node a, node b"."""
+        targets = list(dict.fromkeys(logged.change.target for logged in self.stored))
+        listed = ", ".join(targets[:_MAX_NODES_IN_SUMMARY])
+        return f"{listed} and others" if len(targets) > _MAX_NODES_IN_SUMMARY else listed
 
     def _rounded(self, at: float) -> float:
         return at // self._resolution_s * self._resolution_s
