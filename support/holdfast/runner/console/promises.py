@@ -119,7 +119,7 @@ def _describe_outage(run: RunReport, report: PromiseReport) -> str:
     outages = [outage for outage in outages if not outage.is_pause] or outages
     worst = max(outages, key=lambda outage: (outage.promised is not None, _upper_bound(outage)))
     limit = "" if worst.promised is None else f", limit {worst.promised:g} s"
-    if worst.after:
+    if worst.after and worst.most is not None:
         return _describe_recovery(worst, records) + limit
     return describe_outage(worst, "down for ") + limit
 
@@ -129,7 +129,7 @@ def _describe_recovery(recovery: PublishedOutage, records: Sequence[FaultOutage]
     text = f"recovery {format_outage_duration(recovery)}"
     unlimited = [record.outage for record in records if record.outage.promised is None]
     whole = [outage for outage in unlimited if not outage.after and not outage.is_pause]
-    if not whole or recovery.most is None:
+    if not whole:
         return text
     return f"outage {format_outage_duration(max(whole, key=_upper_bound))}; {text}"
 
