@@ -21,13 +21,19 @@ class UnknownChange:
     """Marks a scenario in which the team has changed something. That may have been anything, even a restore."""
 
 
+def has_team_change(system: Installation) -> bool:
+    """Return whether the team's command, or a watched period, has begun in this scenario."""
+    world = system.left_data.world
+    return isinstance(world, World) and world.things.find(UnknownChange) is not None
+
+
 def data_at_risk_until(system: Installation) -> float:
     """Return the last moment, on holdfast's clock, at which a fault may have lost a confirmed write.
 
     That is -inf if no fault could lose one, and inf while a fault lasts or if its end is not known.
     """
     world = system.left_data.world
-    if not isinstance(world, World) or world.things.find(UnknownChange) is not None:
+    if not isinstance(world, World) or has_team_change(system):
         return inf
     injector = find_injector(world)
     if injector is None or not injector.injected:

@@ -80,6 +80,7 @@ class Records:
     # Where the {id} occurs in the response: for a stored record, and for one that was never written.
     baseline_positions: tuple[duplicates.PositionCounts, duplicates.PositionCounts] = ({}, {})
     reference_session: Session = field(default_factory=dict)  # of the record used for calibration; empty before that
+    absence_proves_removal: bool = True  # whether a record that is not found is gone, although its deletion has failed
 
     @property
     def visibility_timeout_s(self) -> float:
@@ -303,7 +304,7 @@ class Records:
             for group, result in zip(groups, results, strict=True):
                 if self._may_remain(group, result):
                     failures.append(_FailedRemoval(group, result))
-            if self.write.read and not _all_timed_out(results):
+            if self.write.read and self.absence_proves_removal and not _all_timed_out(results):
                 with contextlib.suppress(Unknown):
                     failures = self._still_stored(failures)
             if concurrency == 1 and len(failures) in (0, len(groups)):
@@ -368,7 +369,7 @@ class Records:
             return False
         any_confirmed = any(write["outcome"] == "ok" for write in writes)
         if result.status in _NOT_FOUND_STATUSES:  # a wrong path gets this status too, so let the read-back action check
-            return bool(self.write.read) and any_confirmed
+            return any_confirmed and (bool(self.write.read) or not self.absence_proves_removal)
         key_not_found = result.no_value or (result.step < len(self.write.undo) - 1 and 200 <= result.status < 300)
         # An unconfirmed write without a key either lost its response or was never stored.
         return not key_not_found or any_confirmed

@@ -17,6 +17,7 @@ from holdfast.base.explanation import Detail, Explanation
 from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.journeys import loss_detection, script, unique_ids
 from holdfast.journeys.customer import Customer, Session, describe_website, explain_wrong_answer
+from holdfast.journeys.data_loss_window import has_team_change
 from holdfast.journeys.once import perform
 from holdfast.journeys.records import (
     VISIBILITY_TIMEOUT_S,
@@ -38,6 +39,7 @@ from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.traffic import OUTSIDE, THROUGH, Traffic
 from holdfast.scenario.traffic.spec import MIN_REQUESTS_IN_RELEASE, TrafficSpec
 from holdfast.verdicts.attempts import Attempt
+from holdfast.verdicts.downtime import downtime
 from holdfast.verdicts.ledger import StoredRow, format_write_id
 
 WRITES = "writes"  # the name of the probe
@@ -173,6 +175,16 @@ class JourneyTraffic(Traffic):
         for write_index in self.records:
             rows.extend(row for row in self._read_back_rows(write_index) if row.key not in overwritten)
         return rows
+
+    def still_fails_after_change(self) -> bool:
+        """Return whether the team has changed something, and the journey has not recovered since.
+
+        A missing record then proves nothing: a website that cannot reach its store may answer 404 to everything.
+        """
+        if self.customer is None or not has_team_change(self.customer.system):
+            return False
+        outages = downtime(self.attempts(self.leading), since=-inf).outages
+        return any(not outage.recovered for outage in outages)
 
     def rule_out_pagination(self, missing: Collection[str]) -> None:
         """Raise Unknown if pagination, rather than data loss, could explain the missing writes.
@@ -384,7 +396,10 @@ class _Cleanup:
     def _remove(self, write_index: int) -> None:
         """Delete this action's records, and add a warning to the report for any that are skipped."""
         writes = self._sent_writes(write_index)
-        removal = RecordRemoval(self.records[write_index], writes, self.leftover_counters[write_index])
+        records = self.records[write_index]
+        if self.traffic and self.traffic.still_fails_after_change():
+            records = replace(records, absence_proves_removal=False)
+        removal = RecordRemoval(records, writes, self.leftover_counters[write_index])
         for caveat in removal.run():
             attach_caveat(caveat)
 

@@ -106,11 +106,24 @@ def _drop_unproven_losses(traffic: Traffic, ledger: LedgerVerdict) -> LedgerVerd
     """Return the result without any lost writes that cannot be proved. Raise Unknown if they were the only problem."""
     try:
         if isinstance(traffic, JourneyTraffic):
+            _rule_out_failing_journey(traffic, ledger)
             traffic.rule_out_pagination(ledger.lost)
     except Unknown:
         if (ledger := replace(ledger, lost=[])).clean:
             raise
     return ledger
+
+
+def _rule_out_failing_journey(traffic: JourneyTraffic, ledger: LedgerVerdict) -> None:
+    """Raise Unknown if the missing writes may be intact, and only hidden by a website that a change has broken."""
+    if ledger.lost and traffic.still_fails_after_change():
+        headline = (
+            f"{len(ledger.lost)} of {ledger.confirmed} confirmed writes could not be read back, "
+            "because the journey is still failing."
+        )
+        ids = traffic.ids_of(ledger.lost[:_MAX_IDS_SHOWN])
+        remedy = f"Fix the change or roll it back. Then check that the records exist, such as {ids}."
+        raise Unknown(Explanation(headline, remedies=[remedy]))
 
 
 def _compare(incident: Incident | _FaultWithoutIncident) -> LedgerVerdict:
