@@ -102,9 +102,10 @@ class Handover:
             place += f" through {detour.node}"
             if self.filler:
                 self.limit_writes(rerouted(self.filler, *bases))
+        # Before the move, so that a read-back right after it does not ask the old observer.
+        self.observer.avoided = {*self.observer.avoided, old_node} - {agent.node}
         self.relay.hand_over(agent, plan, reason, doubted_from)
         self.plan, self._suspect_since = plan, inf
         if self.route and detour:
             self.route.take(detour)
-        self.observer.avoided = {*self.observer.avoided, old_node} - {agent.node}
         self.moves.append((SYSTEM_CLOCK.now(), f"the traffic continues {place}, because {reason}"))
