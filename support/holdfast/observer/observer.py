@@ -348,6 +348,8 @@ class Observer:
 
     def _any_agent(self) -> AgentClient:
         """Return a ready agent. It is cached briefly: queries come in bursts, and a lookup costs as much as a query."""
+        if self._cached_agent and self._cached_agent[1].node in self.avoided:  # its node may be gone already
+            self._cached_agent = None
         if self._cached_agent is None or SYSTEM_CLOCK.now() > self._cached_agent[0] + _AGENT_CACHE_S:
             self._cached_agent = (SYSTEM_CLOCK.now(), self._agent(None))
         return self._cached_agent[1]

@@ -111,6 +111,7 @@ def site(lab: Lab, tmp_path_factory: pytest.TempPathFactory, monkeypatch: pytest
         return time.monotonic() + 1000 * (threading.get_native_id() % 1000)
 
     monkeypatch.setattr(runs, "time", fake(monotonic=clock_of_this_agent, time=time.time))
+    monkeypatch.setattr("holdfast.observer.observer._AGENT_CACHE_S", 3600.0)  # as on a very fast host
     monkeypatch.setattr(relay, "POLL_S", 0.02)
     monkeypatch.setattr(relay, "_TERMINATION_S", 0.0)
     monkeypatch.setattr(handover, "CHECK_S", 0.02)
