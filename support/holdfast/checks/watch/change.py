@@ -38,7 +38,7 @@ class WatchedChange(Protocol):
 
     @property
     def title(self) -> str:
-        """Its name in the timeline, such as 'the command "deploy"'."""
+        """The name of the change in the timeline, such as 'the command "deploy"'."""
 
     def begin(self) -> None:
         """Start it, or raise Refusal."""

@@ -1,4 +1,4 @@
-"""Follows the workloads and pods of one namespace, and knows what is still under way in it.
+"""Follows the workloads and pods of one namespace, and tracks its unfinished rollouts and Jobs.
 
 Kubernetes does not record which command has caused a change. So a workload or Job counts as related to the command if
 
@@ -158,7 +158,7 @@ class NamespaceTracker:
         return tracked.first_edited_after < edited_until
 
     def unfinished(self, edited_until: float) -> Iterator[Unfinished]:
-        """Yield what is still under way in the related workloads and Jobs."""
+        """Yield the unfinished work of the related workloads and Jobs."""
         for owner, tracked in self._tracked.items():
             if self.is_related(owner, edited_until) and (unfinished := tracked.unfinished()):
                 yield unfinished
