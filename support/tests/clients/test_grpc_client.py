@@ -25,9 +25,8 @@ class Here(Observer):
 
     def __init__(self) -> None:
         """Needs no cluster."""
-        self._cached_agent = None
 
-    def _agent(self, node: str | None) -> Any:
+    def _any_agent(self) -> Any:
         return self
 
     def call(self, _: str, __: str, body: Any, ___: float) -> Any:
