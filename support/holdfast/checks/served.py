@@ -175,7 +175,8 @@ def _fault_statistics(incident: Incident) -> RequestStatistics:
 
     def count() -> RequestStatistics:
         statistics = statistics_of(traffic, steady, since, needed, causes)
-        with_dense = statistics_of(traffic, attempts, since, needed, causes)
+        has_dense = len(steady) < len(attempts)
+        with_dense = statistics_of(traffic, attempts, since, needed, causes) if has_dense else statistics
         return replace(with_gaps(statistics, traffic, since), with_dense=with_dense, recount=count)
 
     return count()
@@ -270,7 +271,7 @@ def statistics_of(
 
     def count(selected: Sequence[Attempt], min_requests: int) -> RequestStatistics:
         until = max((attempt.start for attempt in selected), default=since)
-        totals = compute_service_statistics([traffic.with_final_outcome(attempt) for attempt in selected], since, until)
+        totals = compute_service_statistics(list(map(traffic.with_final_outcome, selected)), since, until)
         return RequestStatistics(
             requests=totals.attempts,
             failed=totals.failed,

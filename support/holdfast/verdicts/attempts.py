@@ -15,6 +15,7 @@ from copy import copy
 from dataclasses import dataclass, field, replace
 from itertools import pairwise
 from math import inf
+from operator import attrgetter
 from typing import Any, Literal
 
 from holdfast.observer.agent.pace import MIN_THROTTLED_RATE
@@ -104,6 +105,10 @@ class Attempt:
     def shifted_by(self, by: float) -> Attempt:
         """Return a copy with `by` seconds added to every timestamp, to convert it to another clock."""
         return replace(self, planned=self.planned + by, start=self.start + by, end=self.end + by, sent=self.sent + by)
+
+
+# Reads an attempt's fields in order. Copying with it is three times faster than with `dataclasses.replace`.
+_field_values = attrgetter(*Attempt.__dataclass_fields__)
 
 
 def start_time(attempt: Attempt) -> float:
@@ -258,8 +263,9 @@ class Journal:
     def feed(self, lines: bytes) -> None:
         """Parse more JSON lines of the observer's request log, and add their events. The lines must be complete."""
         self.bytes_read += len(lines)
-        for line in lines.splitlines():
-            fields: dict[str, Any] = json.loads(line)
+        # One call for the whole chunk is several times faster than one for each line.
+        events: list[dict[str, Any]] = json.loads(b"[" + b",".join(lines.splitlines()) + b"]")
+        for fields in events:
             event = str(fields.pop("event"))
             self._apply_event(event, fields)
 
@@ -319,7 +325,10 @@ class Journal:
         key = (fields.pop("probe"), fields.pop("seq"))
         if "consumed" in fields:
             fields["consumed"] = [Consumed(*values) for values in fields["consumed"]]
-        self._attempts[key] = replace(self._attempts[key], **fields)
+        finished = Attempt(*_field_values(self._attempts[key]))  # a copy, because callers may hold the open attempt
+        for name, value in fields.items():
+            setattr(finished, name, value)
+        self._attempts[key] = finished
 
     def _end_ramp(self, rates: dict[str, float], planned_rates: dict[str, float], concurrency: int) -> None:
         """Record that the ramp-up of traffic has ended. Its deliberate pauses will not count as measurement gaps.

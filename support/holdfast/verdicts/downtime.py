@@ -278,8 +278,8 @@ class Gap:
 def longest_gap(attempts: Iterable[Attempt], since: float, until: float) -> Gap:
     """Return the longest period without a successful response between the times `since` and `until`."""
     confirmations = sorted(attempt.end for attempt in attempts if attempt.ok and since <= attempt.end <= until)
-    gaps = (Gap(start, end) for start, end in pairwise([since, *confirmations, until]))
-    return max(gaps, key=lambda gap: gap.seconds)
+    start, end = max(pairwise([since, *confirmations, until]), key=lambda period: period[1] - period[0])
+    return Gap(start, end)
 
 
 @dataclass(frozen=True, slots=True)

@@ -31,12 +31,19 @@ class SuccessGap:
 
 
 def find_success_gaps(
-    attempts: Iterable[Attempt], since: float, unobserved: Sequence[UnobservedPeriod] = ()
+    attempts: Iterable[Attempt],
+    since: float,
+    unobserved: Sequence[UnobservedPeriod] = (),
+    *,
+    only_notable: bool = False,
 ) -> list[SuccessGap]:
     """Return the gaps between consecutive successful requests, in order, from the time `since` on.
 
     If requests failed after the last success, the last gap ends at infinity. An `unobserved` period counts towards
     an upper bound, and never towards a lower one.
+
+    An hour of traffic has over 100,000 gaps. With `only_notable`, one in which nothing failed, hung or went unobserved
+    is left out, unless it is the longest such gap so far. That changes neither the longest gap nor any interruption.
     """
     finished = sorted((attempt for attempt in attempts if attempt.finished), key=start_time)
     starts = [attempt.start for attempt in finished]
@@ -45,12 +52,20 @@ def find_success_gaps(
 
     result = []
     last_worked = -inf  # the service is known to have worked at this time or later
+    longest_ordinary = -inf
     gap_start = since
     for success in successes:
         if success.end >= since:
             started_in_gap = finished[bisect_left(starts, gap_start) : bisect_left(starts, success.end)]
             down_since = last_worked if last_worked > -inf else min(since, success.start)
-            result.append(_bound_gap(started_in_gap, usual_latency, success.end - down_since, gap_start, success.end))
+            upper = success.end - down_since
+            is_ordinary = only_notable and _is_ordinary(
+                started_in_gap, usual_latency, gap_start, success.end, unobserved
+            )
+            if not is_ordinary or upper > longest_ordinary:
+                result.append(_bound_gap(started_in_gap, usual_latency, upper, gap_start, success.end))
+            if is_ordinary:
+                longest_ordinary = max(longest_ordinary, upper)
             gap_start = success.end
         last_worked = max(last_worked, success.earliest_effect_at)
 
@@ -61,6 +76,20 @@ def find_success_gaps(
         end = unobserved[-1].end
         result.append(SuccessGap(0.0, end - last_worked, gap_start, end))
     return [_allowing_for(unobserved, gap) for gap in result] if unobserved else result
+
+
+def _is_ordinary(
+    attempts: Sequence[Attempt], usual_latency: float, start: float, end: float, unobserved: Sequence[UnobservedPeriod]
+) -> bool:
+    """Return whether the time between two successes was observed, and none of its `attempts` failed or hung."""
+    for attempt in attempts:
+        if not attempt.ok or _has_hung(attempt, usual_latency, end):
+            return False
+    return not unobserved or not any(period.start < end and start < period.end for period in unobserved)
+
+
+def _has_hung(success: Attempt, usual_latency: float, until: float) -> bool:
+    return until - success.start - usual_latency >= MIN_NOTICEABLE_S
 
 
 def _allowing_for(unobserved: Sequence[UnobservedPeriod], gap: SuccessGap) -> SuccessGap:
@@ -78,7 +107,7 @@ def _bound_gap(attempts: Sequence[Attempt], usual_latency: float, upper: float, 
     `attempts` are the requests that started in between. The service was down from when the first response was due until
     the last failure started, or until hanging requests completed. `upper` is passed on as the upper bound.
     """
-    hung = [attempt for attempt in attempts if attempt.ok and end - attempt.start - usual_latency >= MIN_NOTICEABLE_S]
+    hung = [attempt for attempt in attempts if attempt.ok and _has_hung(attempt, usual_latency, end)]
     failures = [attempt for attempt in attempts if not attempt.ok]
     if not hung and not failures:
         return SuccessGap(0.0, upper, start, end)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import random
 from collections.abc import Callable
 from typing import Any
 from unittest.mock import patch
@@ -13,7 +14,9 @@ from holdfast.observer.agent.write_budget import FULL_RATE_JOURNEYS, WriteBudget
 from holdfast.scenario.judging.outages import longest_gaps, unreported_outages
 from holdfast.scenario.judging.timeline import build_timeline
 from holdfast.scenario.traffic import Traffic
-from holdfast.verdicts.attempts import Journal
+from holdfast.verdicts.attempts import Attempt, Journal
+from holdfast.verdicts.gaps import find_interruptions, find_success_gaps, longest_success_gap
+from holdfast.verdicts.unobserved import UnobservedPeriod
 from holdfast.verdicts.verdict import measure
 from support.tests.controls.control import fake
 
@@ -73,6 +76,25 @@ def test_an_hour_with_hundreds_of_outages_is_read_once_and_keeps_exact_bounds() 
     assert (len(outages), reads.call_count) == (178, 1)
     assert (outages[0].least, outages[0].most) == pytest.approx((4.49, 5.51))
     assert len(build_timeline([], [traffic]).lanes[0].buckets) <= 161
+
+
+@pytest.mark.parametrize("seed", range(30))
+def test_leaving_out_ordinary_gaps_changes_no_result(seed: int) -> None:
+    choose = random.Random(seed)
+    trouble_share = choose.choice([0, 0.01, 0.1])
+    unobserved = [UnobservedPeriod(40, 43, "of a test")] if seed % 2 else []
+    attempts = []
+    for seq in range(1000):
+        start = seq / 10 + choose.random() / 20
+        seconds = choose.choice([0.6, 3]) if choose.random() < trouble_share else choose.random() / 10
+        outcome = "fail" if choose.random() < trouble_share else "ok"
+        attempts.append(Attempt("looks", seq, start, start, start + seconds, outcome))
+
+    every = find_success_gaps(attempts, 5, unobserved)
+    notable = find_success_gaps(attempts, 5, unobserved, only_notable=True)
+    assert len(notable) < len(every) / 2
+    assert longest_success_gap(notable) == longest_success_gap(every)
+    assert find_interruptions({"looks": notable}, unobserved) == find_interruptions({"looks": every}, unobserved)
 
 
 def test_the_default_number_of_journeys_lasts_for_hours() -> None:

@@ -103,7 +103,7 @@ def longest_gaps(traffic: Traffic, since: float, without: Collection[tuple[str, 
     for probe in traffic.judged_probes:
         attempts = _final_attempts(traffic, probe, since)
         counted = (attempt for attempt in attempts if (probe, attempt.seq) not in without)
-        probe_gaps = find_success_gaps(counted, since, _final_journal(traffic).unobserved)
+        probe_gaps = find_success_gaps(counted, since, _final_journal(traffic).unobserved, only_notable=True)
         if probe_gaps:
             longest_by_probe[probe] = longest_success_gap(probe_gaps)
 
@@ -146,7 +146,7 @@ def _endpoint_outages(
     for probe in probes:
         attempts = sorted(_final_attempts(traffic, probe, since), key=start_time)
         results[probe] = _ProbeResults(attempts, count_failures_since(attempts, since))
-        probe_gaps = find_success_gaps(attempts, since, unobserved)
+        probe_gaps = find_success_gaps(attempts, since, unobserved, only_notable=True)
         if probe_gaps:
             gaps_by_probe[probe] = probe_gaps
     interruptions = find_interruptions(gaps_by_probe, unobserved)
@@ -258,9 +258,10 @@ def _final_attempts(traffic: Traffic, probe: str, since: float) -> list[Attempt]
     A lost write that was confirmed before the fault at `since` is not part of the outage, so it stays a success.
     """
     journal = _final_journal(traffic)
+    as_client_sees, with_final_outcome = traffic.as_client_sees, traffic.with_final_outcome  # each lookup is slow
     attempts = []
     for recorded in journal.attempts(probe):
         if recorded.start >= journal.warm_up_ended_at:
-            attempt = traffic.as_client_sees(recorded)
-            attempts.append(traffic.with_final_outcome(attempt) if attempt.end > since else attempt)
+            attempt = as_client_sees(recorded)
+            attempts.append(with_final_outcome(attempt) if attempt.end > since else attempt)
     return attempts
