@@ -137,9 +137,9 @@ def run(minutes: str = "60", kind: str = "journey") -> Iterator[str]:
             scenario = lab.scenario(write=_WRITE)
             scenario.start_default_traffic(_KINDS[kind]).warm_up(120.0)
             yield from _watch(scenario, 60 * float(minutes), agent._process.pid, Path(folder))
-            ended = time.monotonic()
+            ended, cpu_before = time.monotonic(), time.process_time()
             for result in _judge(scenario):
-                yield f"+{time.monotonic() - ended:5.1f} s: {result}"
+                yield f"+{time.monotonic() - ended:5.1f} s, {time.process_time() - cpu_before:.1f} CPU seconds: {result}"
             runner, observer = (_memory_mib(pid, "VmHWM") for pid in (os.getpid(), agent._process.pid))
             yield f"peak memory: runner {runner:.1f} MiB, observer {observer:.1f} MiB"
 
