@@ -37,6 +37,7 @@ class HeartbeatEntry:
     uses: Collection[str]  # workloads, by name
     is_removal: bool
     heartbeat_age_s: float  # seconds since its last renewal, by the API server's clock
+    is_watch: bool = False  # whether the run is one of `holdfast watch`
 
     @property
     def alive(self) -> bool:
@@ -47,9 +48,19 @@ class HeartbeatEntry:
 class Presence:
     """Publishes this process's heartbeat in the shared ConfigMap, from `start` to `stop`."""
 
-    def __init__(self, cluster: Cluster, run: str, namespaces: Collection[str] = (), *, removes: bool = False) -> None:
+    def __init__(
+        self,
+        cluster: Cluster,
+        run: str,
+        namespaces: Collection[str] = (),
+        *,
+        removes: bool = False,
+        watch: bool = False,
+    ) -> None:
         self._cluster, self._key = cluster.unrecorded(), secrets.token_hex(8)
         self._entry: Json = {"run": run, "namespaces": sorted(namespaces), "uses": [], "removes": removes}
+        if watch:
+            self._entry["watch"] = True
         self._stale: list[str] = []
         with contextlib.suppress(ApiError):  # `renew` reports that
             require_not_foreign(self._cluster, "configmaps", CONFIG_MAP, NAMESPACE)
@@ -127,10 +138,10 @@ class Presence:
 _of_this_process: list[Presence] = []
 
 
-def begin(cluster: Cluster, run: str, namespaces: Collection[str]) -> None:
+def begin(cluster: Cluster, run: str, namespaces: Collection[str], *, watch: bool = False) -> None:
     """Register this process's run in the cluster, and send heartbeats until `end`."""
     end()
-    presence = Presence(cluster, run, namespaces)
+    presence = Presence(cluster, run, namespaces, watch=watch)
     _of_this_process.append(presence)
     with contextlib.suppress(ApiError):  # nothing is installed yet, so nothing can be removed
         presence.renew()
@@ -182,6 +193,11 @@ def runs_testing(cluster: Cluster, namespace: str) -> list[str]:
     return sorted({entry.run for entry in entries(cluster) if entry.alive and namespace in entry.namespaces})
 
 
+def live_watches(cluster: Cluster) -> set[str]:
+    """Return the ids of the runs of `holdfast watch` that are in progress. Raises ApiError."""
+    return {entry.run for entry in entries(cluster) if entry.alive and entry.is_watch}
+
+
 def forget(cluster: Cluster, runs: Collection[str]) -> None:
     """Delete the heartbeat entries of these runs, if they are dead. Raises `ApiError`."""
     by_key = _parse_entries(cluster, cluster.get("configmaps", CONFIG_MAP, NAMESPACE))
@@ -206,6 +222,11 @@ def _parse_entries(cluster: Cluster, body: Json) -> dict[str, HeartbeatEntry]:
         with contextlib.suppress(ValueError, KeyError, TypeError):  # not written by holdfast
             stored = json.loads(text)
             by_key[key] = HeartbeatEntry(
-                stored["run"], stored["namespaces"], stored["uses"], stored["removes"], now - stored["at"]
+                stored["run"],
+                stored["namespaces"],
+                stored["uses"],
+                stored["removes"],
+                now - stored["at"],
+                is_watch="watch" in stored,
             )
     return by_key

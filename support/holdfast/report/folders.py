@@ -66,6 +66,11 @@ def watch_marker_file(run_dir: Path) -> Path:
     return run_dir / ".watch"
 
 
+def is_watch() -> bool:
+    """Return whether the current run is one of `holdfast watch`."""
+    return watch_marker_file(results_dir().parent).exists()
+
+
 def format_run_date(name: str) -> str:
     """Return the start time in a run folder's name as a readable date, or the name itself if it has none."""
     try:

@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
+from contextlib import nullcontext
 from typing import Any
+from unittest.mock import patch
 
 import pytest
 
@@ -15,6 +17,7 @@ from holdfast.checks.watch.endurance import keep_measuring
 from holdfast.failover import ledger
 from holdfast.failover.base_store import begin_writing, find_any_store
 from holdfast.faults.base import Injection
+from holdfast.observer import presence
 from holdfast.observer.observer import Observer
 from holdfast.observer.relay import relay
 from holdfast.report import folders
@@ -130,5 +133,22 @@ def test_a_watch_leaves_the_table_of_another_run_that_is_writing(members, tmp_pa
         with pytest.raises(Refusal, match="other1"):
             begin_writing(database)
         assert members.execute("SELECT 1 FROM holdfast.ledger")
+    finally:
+        database.ledger_table.remove_all()
+
+
+@pytest.mark.parametrize(("is_watch", "age_s", "is_refused"), [(True, 0, True), (True, 60, False), (False, 0, False)])
+def test_a_drill_leaves_the_table_of_a_running_watch(members, tmp_path, is_watch, age_s, is_refused):
+    system = members.scenario_in(postgres_lab.namespace(), tmp_path).installation
+    database = find_any_store(system, "database")
+    heartbeat = presence.HeartbeatEntry("other1", [], [], is_removal=False, heartbeat_age_s=age_s, is_watch=is_watch)
+    database.ledger_table.create("other1-abcdef")
+    try:
+        with (
+            patch.object(presence, "entries", return_value=[heartbeat]),
+            pytest.raises(Refusal, match="other1") if is_refused else nullcontext(),
+        ):
+            begin_writing(database)
+        assert (database.ledger_table.owning_run() == "other1") is is_refused
     finally:
         database.ledger_table.remove_all()

@@ -6,10 +6,13 @@ from abc import abstractmethod
 from collections.abc import Mapping, Sequence
 from functools import cached_property
 
+from holdfast.base.errors import unsafe_target
 from holdfast.clients.sql import SqlAccount, SqlClient
 from holdfast.failover.base_store import BaseStore, begin_writing
 from holdfast.failover.credentials import password_of, read_unmasked_secret, tls_of
+from holdfast.observer import presence
 from holdfast.profiles import model
+from holdfast.report.folders import is_watch
 from holdfast.scenario.platform.store_abilities import ConnectionLimit, ReportsConnectionLimits
 from holdfast.scenario.traffic import Traffic
 from holdfast.stores.postgres.connections import read_limits
@@ -78,6 +81,21 @@ class PostgresBase(BaseStore, ReportsConnectionLimits):
     def ledger_table(self) -> PostgresLedgerTable:
         """holdfast's test table on the primary."""
         return PostgresLedgerTable(self.writer_sql, self.leader_address, self.entry.account.table_schema)
+
+    def require_unused_test_table(self) -> None:
+        """Raise Refusal if a watch and another run would share the test table. Raises SqlError.
+
+        The Lease keeps other runs apart, but a watch holds none. A run whose table is replaced would report data loss.
+        """
+        other_run = ""
+        if is_watch():
+            other_run = self.ledger_table.other_writing_run(self.system.run)
+        elif watches := presence.live_watches(self.system.cluster):
+            owner = self.ledger_table.owning_run()  # it may have stopped writing, and be reading its rows back
+            other_run = owner if owner in watches else ""
+        if other_run:
+            remedy = "Wait for that run to end. If it was killed, its writers stop within 15 minutes."
+            raise unsafe_target(f'Another run ({other_run}) is writing to the store "{self.name}".', remedy)
 
     @property
     def table(self) -> str:

@@ -150,9 +150,13 @@ class PostgresLedgerTable:
         """Return the ledger id for which a run created the test table, or "" if no run did. Raises SqlError."""
         return "" if self._schema else str(self._sql.value(self._primary_address, _TABLE_LEDGER, within=_TIMEOUT_S))
 
+    def owning_run(self) -> str:
+        """Return the id of the run that created the test table, or "" if no run did. Raises SqlError."""
+        return self.current_ledger().rpartition("-")[0]
+
     def other_writing_run(self, own_run: str) -> str:
         """Return the other run that has written to its test table in the last 30 seconds, or "". Raises SqlError."""
-        owner_run = self.current_ledger().rpartition("-")[0]
+        owner_run = self.owning_run()
         is_in_use = owner_run not in ("", own_run) and self._sql.value(self._primary_address, _IN_USE)
         return owner_run if is_in_use else ""
 

@@ -6,14 +6,12 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 from functools import partial
 
-from holdfast.base.errors import unsafe_target
 from holdfast.base.waiting import Deadline
 from holdfast.clients.sql import SqlError, host_list_timeout, split_host_port
 from holdfast.failover.writers import EndpointWriters
 from holdfast.kube.quantities import amount
 from holdfast.observer.plan import MAX_PROBE_RUN_S, ProbePlan, Spec
 from holdfast.profiles.endpoints import WriteEndpoint
-from holdfast.report.folders import results_dir, watch_marker_file
 from holdfast.scenario.guards.safety import MEMBER_QUERY_TIMEOUT_S, require_free_space
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import Pod
@@ -98,11 +96,7 @@ def write(system: Installation) -> Traffic:
     # This raises if an endpoint is blocked or leads to another database. The writers measure any other problem.
     endpoints.check_write_endpoints(database)
     require_free_space(database)
-    # A watch holds no Lease. If it replaced another run's table, that run would report data loss.
-    is_watch = watch_marker_file(results_dir().parent).exists()
-    if is_watch and (other_run := database.ledger_table.other_writing_run(system.run)):
-        remedy = "Wait for that run to end. If it was killed, its writers stop within 15 minutes."
-        raise unsafe_target(f'Another run ({other_run}) is writing to the store "{database.name}".', remedy)
+    database.require_unused_test_table()
     # Registered first, so that it runs after the writers have ended and the database has recovered.
     system.clean_up("remove the rows of the writers", lambda: database.ledger_table.remove_ledger(ledger))
     try:

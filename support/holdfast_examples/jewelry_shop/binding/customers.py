@@ -114,6 +114,7 @@ def start_sales(system: Shop, rate: float) -> Customers:
 
     The direct writes are needed because only new connections to the primary can reveal a split brain.
     """
+    system.database.require_unused_test_table()
     store, tills = _open_stocked_store(system)
     ledger = new_ledger(system)
     # Registered before any row is written. It runs after the probes have stopped and the shop has recovered.
