@@ -171,6 +171,11 @@ class StoreSection(Server):
         return self.min_pods > 1
 
     @property
+    def is_reached_by_pod_ip(self) -> bool:
+        """Whether holdfast's writers know only the current pod's address, and so would not find its replacement."""
+        return self.has_pods and not (self.failover or self.way_in)
+
+    @property
     def switchover(self) -> bool:
         """Whether holdfast can request a planned switchover of the primary."""
         return False

@@ -9,6 +9,8 @@ from pydantic import BeforeValidator, WithJsonSchema
 
 from holdfast.profiles.section import Section
 
+NO_SERVICE = "its entry in the profile has no `service`, so holdfast could not reach a replacement pod"
+
 _SECONDS_PER_UNIT = {"ms": 0.001, "s": 1, "m": 60, "h": 3600}
 _AMOUNT = r"(\d+(?:\.\d+)?) ?(ms|s|m|h)"
 _TEXT_OR_NUMBER = WithJsonSchema({"type": ["string", "integer"]})

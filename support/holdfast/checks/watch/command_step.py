@@ -24,12 +24,14 @@ from holdfast.faults.intents import ByItself
 from holdfast.faults.means import Means
 from holdfast.observer.run import ObserverError
 from holdfast.profiles import Profile
-from holdfast.profiles.watch import parse_duration
+from holdfast.profiles.stores import StoreSection
+from holdfast.profiles.watch import NO_SERVICE, parse_duration
 from holdfast.report.commands import record_file
 from holdfast.report.folders import results_dir
 from holdfast.report.redaction import mask_secrets
 from holdfast.scenario.injection.hits import Hit, Hits, Whom
 from holdfast.scenario.injection.injector import injector, warm_up
+from holdfast.scenario.traffic import Writers
 from holdfast.scenario.world import World
 
 _OWN_COMMAND = Means("the profile's command (not reverted)")
@@ -57,6 +59,7 @@ def run_command(world: World, name: str, scenario_id: str, show: Show) -> None:
     profile = world.suite.profile
     if reason := why_undefined(profile, name):
         raise Unknown(f"this step {reason}")
+    _skip_unless_writers_can_follow(world, name)
     spec = CommandSpec(name, profile.commands[name], workspace_dir(), dict(os.environ))
     mask_secrets(*secrets_in_arguments(spec.arguments))
     file = _record_file_for(world, spec, scenario_id)
@@ -71,6 +74,14 @@ def run_command(world: World, name: str, scenario_id: str, show: Show) -> None:
     injector(world).has_injected = True  # so that later steps have something to judge
     if doubt := result.unsettled or _find_pause_in_traffic(world):
         world.contradiction = doubt  # the Then steps can still fail, but the scenario cannot pass
+
+
+def _skip_unless_writers_can_follow(world: World, command: str) -> None:
+    """Raise Skipped if the command could replace a pod that the traffic reaches only by its IP address."""
+    for traffic in world.all_traffic:
+        store = traffic.members if isinstance(traffic, Writers) else None
+        if store and isinstance(store.entry, StoreSection) and store.entry.is_reached_by_pod_ip:
+            raise Skipped(f'the store "{store.name}" cannot be measured during the command "{command}": {NO_SERVICE}')
 
 
 def _find_pause_in_traffic(world: World) -> Explanation | None:

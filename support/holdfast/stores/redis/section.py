@@ -106,6 +106,11 @@ class RedisSection(EndpointsSection):
         return self.sentinel or self.failover_by or (self.cluster and self.min_pods > max(self.cluster.shards, 1))
 
     @property
+    def is_reached_by_pod_ip(self) -> bool:
+        """Whether the write probes know only the current pod's address. In Cluster mode, they look the master up."""
+        return not self.cluster and super().is_reached_by_pod_ip
+
+    @property
     def default_endpoint(self) -> str:
         """The write endpoint that applies if `writes_to` is not set. It is empty in Cluster mode."""
         if self.sentinel:

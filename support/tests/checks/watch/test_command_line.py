@@ -14,7 +14,7 @@ from pydantic import ValidationError
 
 from holdfast import cli
 from holdfast.base.errors import ExitCode
-from holdfast.commands.watch.plan import plan_traffic
+from holdfast.commands.watch.plan import describe_omissions, plan_traffic
 from holdfast.commands.watch.run import Watch, exit_code
 from holdfast.profiles import Profile, load_profile
 from holdfast.profiles.watch import WatchLimits, parse_duration
@@ -54,6 +54,17 @@ def test_every_website_is_measured_and_a_store_only_if_it_is_promised() -> None:
         "shop of a (journey)",
         "sessions of b (writes)",
     ]
+
+
+@pytest.mark.parametrize(
+    ("keys", "is_measured"),
+    [({}, False), ({"service": "redis"}, True), ({"replicas": 3, "cluster": {"shards": 3}}, True)],
+)
+def test_a_store_is_left_out_if_its_next_pod_would_be_unreachable(keys: dict[str, object], is_measured: bool) -> None:
+    cache = profile(promises=["redis"], web={}, redis={"sessions": {"statefulset": "redis", **keys}})
+
+    assert bool(plan_traffic({"a": cache})) is is_measured
+    assert ("has no `service`" in " ".join(describe_omissions(cache))) is not is_measured
 
 
 def test_a_flag_overrides_the_profile_and_a_dry_run_runs_nothing(

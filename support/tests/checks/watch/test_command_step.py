@@ -18,7 +18,9 @@ from holdfast.faults.stop import Stopped
 from holdfast.profiles import Profile
 from holdfast.report.commands import has_failed_command, read_commands
 from holdfast.scenario.suite import OncePerRun
+from holdfast.scenario.traffic import Writers
 from holdfast.scenario.world import World
+from holdfast.stores.redis.section import RedisSection
 from support.tests.checks.watch.test_command import wait_for
 from support.tests.checks.watch.test_judging import watched
 
@@ -68,6 +70,14 @@ def test_a_command_that_a_guard_has_prevented_can_be_run_later(tmp_path: Path) -
 
     deploy(world_with())
     assert (tmp_path / "log").exists()
+
+
+def test_a_command_is_not_run_under_writers_that_know_only_a_pod(tmp_path: Path) -> None:
+    world = world_with()
+    world.traffic = Writers(MagicMock(), "", "cache", members=MagicMock(entry=RedisSection(statefulset="redis")))
+    with pytest.raises(Skipped, match="has no `service`"):
+        deploy(world)
+    assert not (tmp_path / "log").exists()
 
 
 def test_a_stop_condition_waits_for_the_command(tmp_path: Path) -> None:
