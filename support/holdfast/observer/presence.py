@@ -55,11 +55,11 @@ class Presence:
         namespaces: Collection[str] = (),
         *,
         removes: bool = False,
-        watch: bool = False,
+        is_watch: bool = False,
     ) -> None:
         self._cluster, self._key = cluster.unrecorded(), secrets.token_hex(8)
         self._entry: Json = {"run": run, "namespaces": sorted(namespaces), "uses": [], "removes": removes}
-        if watch:
+        if is_watch:
             self._entry["watch"] = True
         self._stale: list[str] = []
         with contextlib.suppress(ApiError):  # `renew` reports that
@@ -138,10 +138,10 @@ class Presence:
 _of_this_process: list[Presence] = []
 
 
-def begin(cluster: Cluster, run: str, namespaces: Collection[str], *, watch: bool = False) -> None:
+def begin(cluster: Cluster, run: str, namespaces: Collection[str], *, is_watch: bool = False) -> None:
     """Register this process's run in the cluster, and send heartbeats until `end`."""
     end()
-    presence = Presence(cluster, run, namespaces, watch=watch)
+    presence = Presence(cluster, run, namespaces, is_watch=is_watch)
     _of_this_process.append(presence)
     with contextlib.suppress(ApiError):  # nothing is installed yet, so nothing can be removed
         presence.renew()
@@ -191,11 +191,6 @@ def entries(cluster: Cluster) -> list[HeartbeatEntry]:
 def runs_testing(cluster: Cluster, namespace: str) -> list[str]:
     """Return the ids of the live runs that may change something in this namespace. Raises ApiError."""
     return sorted({entry.run for entry in entries(cluster) if entry.alive and namespace in entry.namespaces})
-
-
-def live_watches(cluster: Cluster) -> set[str]:
-    """Return the ids of the runs of `holdfast watch` that are in progress. Raises ApiError."""
-    return {entry.run for entry in entries(cluster) if entry.alive and entry.is_watch}
 
 
 def forget(cluster: Cluster, runs: Collection[str]) -> None:

@@ -173,7 +173,7 @@ class StoreSection(Server):
     @property
     def is_reached_by_pod_ip(self) -> bool:
         """Whether holdfast's writers know only the current pod's address, and so would not find its replacement."""
-        return self.has_pods and not (self.failover or self.way_in)
+        return False
 
     @property
     def switchover(self) -> bool:

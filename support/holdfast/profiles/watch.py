@@ -9,7 +9,8 @@ from pydantic import BeforeValidator, WithJsonSchema
 
 from holdfast.profiles.section import Section
 
-NO_SERVICE = "its entry in the profile has no `service`, so holdfast could not reach a replacement pod"
+# Follows a clause that names a store which holdfast reaches only by its pod's IP address.
+NO_SERVICE_REASON = "its entry in the profile has no `service`, so holdfast could not reach a replacement pod"
 
 _SECONDS_PER_UNIT = {"ms": 0.001, "s": 1, "m": 60, "h": 3600}
 _AMOUNT = r"(\d+(?:\.\d+)?) ?(ms|s|m|h)"

@@ -66,7 +66,7 @@ def watch_marker_file(run_dir: Path) -> Path:
     return run_dir / ".watch"
 
 
-def is_watch() -> bool:
+def is_watch_run() -> bool:
     """Return whether the current run is one of `holdfast watch`."""
     return watch_marker_file(results_dir().parent).exists()
 

@@ -40,7 +40,7 @@ from holdfast.report.caveats import attach_caveat
 from holdfast.report.chat import announcements
 from holdfast.report.diagnostics import collect_diagnostics
 from holdfast.report.environment import FULL_RUN_COMMAND_PROPERTY, LEFTOVER_DATA_PROPERTY
-from holdfast.report.folders import is_watch, results_dir
+from holdfast.report.folders import is_watch_run, results_dir
 from holdfast.report.formatter import add_checked_promises, add_diagnosed_causes, add_known_defects, flaky_pass_message
 from holdfast.report.report import write_environment
 from holdfast.runner import on_request, order, rbac
@@ -159,7 +159,7 @@ def start_run(features: Sequence[Any], config: Any) -> Mapping[str, Suite]:
         sys.stdout.write("".join(f"Note: {line}\n" for line in notices))
         write_environment(results_dir(), {LEFTOVER_DATA_PROPERTY: " ".join(notices)})
     namespaces = itertools.chain.from_iterable(suite.profile.written_namespaces for suite in suites.values())
-    presence.begin(cluster, settings.run, set(namespaces), watch=is_watch())
+    presence.begin(cluster, settings.run, set(namespaces), is_watch=is_watch_run())
     return suites
 
 

@@ -42,8 +42,8 @@ def find_success_gaps(
     If requests failed after the last success, the last gap ends at infinity. An `unobserved` period counts towards
     an upper bound, and never towards a lower one.
 
-    An hour of traffic has over 100,000 gaps. With `only_notable`, one in which nothing failed, hung or went unobserved
-    is left out, unless it is the longest such gap so far. That changes neither the longest gap nor any interruption.
+    An hour of traffic has over 100,000 ordinary gaps, in which nothing failed, hung or went unobserved. `only_notable`
+    keeps one of these only if it sets a new record for length. The longest gap and the interruptions stay the same.
     """
     finished = sorted((attempt for attempt in attempts if attempt.finished), key=start_time)
     starts = [attempt.start for attempt in finished]

@@ -139,7 +139,8 @@ def run(minutes: str = "60", kind: str = "journey") -> Iterator[str]:
             yield from _watch(scenario, 60 * float(minutes), agent._process.pid, Path(folder))
             ended, cpu_before = time.monotonic(), time.process_time()
             for result in _judge(scenario):
-                yield f"+{time.monotonic() - ended:5.1f} s, {time.process_time() - cpu_before:.1f} CPU seconds: {result}"
+                cpu_s = time.process_time() - cpu_before
+                yield f"+{time.monotonic() - ended:5.1f} s, {cpu_s:.1f} CPU seconds: {result}"
             runner, observer = (_memory_mib(pid, "VmHWM") for pid in (os.getpid(), agent._process.pid))
             yield f"peak memory: runner {runner:.1f} MiB, observer {observer:.1f} MiB"
 

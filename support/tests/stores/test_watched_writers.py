@@ -123,9 +123,13 @@ def test_postgres(members, nodes, tmp_path, is_sudden, expected):
     assert not members.execute("SELECT 1 FROM pg_namespace WHERE nspname = 'holdfast'")
 
 
+def become_a_watch(run_dir, monkeypatch):
+    monkeypatch.setenv(folders.RUN_DIR_VARIABLE, str(run_dir))
+    folders.watch_marker_file(run_dir).touch()
+
+
 def test_a_watch_leaves_the_table_of_another_run_that_is_writing(members, tmp_path, monkeypatch):
-    monkeypatch.setenv(folders.RUN_DIR_VARIABLE, str(tmp_path))
-    folders.watch_marker_file(tmp_path).touch()
+    become_a_watch(tmp_path, monkeypatch)
     database = find_any_store(members.scenario_in(postgres_lab.namespace(), tmp_path).installation, "database")
     database.ledger_table.create("other1-abcdef")
     try:
@@ -137,11 +141,24 @@ def test_a_watch_leaves_the_table_of_another_run_that_is_writing(members, tmp_pa
         database.ledger_table.remove_all()
 
 
-@pytest.mark.parametrize(("is_watch", "age_s", "is_refused"), [(True, 0, True), (True, 60, False), (False, 0, False)])
-def test_a_drill_leaves_the_table_of_a_running_watch(members, tmp_path, is_watch, age_s, is_refused):
-    system = members.scenario_in(postgres_lab.namespace(), tmp_path).installation
-    database = find_any_store(system, "database")
-    heartbeat = presence.HeartbeatEntry("other1", [], [], is_removal=False, heartbeat_age_s=age_s, is_watch=is_watch)
+@pytest.mark.parametrize(
+    ("own_kind", "other_kind", "heartbeat_age_s", "is_refused"),
+    [
+        ("drill", "watch", 0, True),
+        ("watch", "drill", 0, True),
+        ("watch", "watch", 0, True),
+        ("drill", "watch", 60, False),
+        ("watch", "drill", 60, False),
+        ("drill", "drill", 0, False),
+    ],
+)
+def test_a_watch_shares_no_table_with_a_live_run(
+    members, tmp_path, monkeypatch, own_kind, other_kind, heartbeat_age_s, is_refused
+):
+    if own_kind == "watch":
+        become_a_watch(tmp_path, monkeypatch)
+    database = find_any_store(members.scenario_in(postgres_lab.namespace(), tmp_path).installation, "database")
+    heartbeat = presence.HeartbeatEntry("other1", [], [], False, heartbeat_age_s, is_watch=other_kind == "watch")
     database.ledger_table.create("other1-abcdef")
     try:
         with (
@@ -152,3 +169,27 @@ def test_a_drill_leaves_the_table_of_a_running_watch(members, tmp_path, is_watch
         assert (database.ledger_table.owning_run() == "other1") is is_refused
     finally:
         database.ledger_table.remove_all()
+
+
+def test_two_scenarios_of_one_watch_share_no_table(members, tmp_path, monkeypatch):
+    become_a_watch(tmp_path, monkeypatch)
+    database = find_any_store(members.scenario_in(postgres_lab.namespace(), tmp_path).installation, "database")
+    database.ledger_table.create(f"{database.system.run}-abcdef")
+    try:
+        with pytest.raises(Refusal, match="Two entries"):
+            begin_writing(database)
+    finally:
+        database.ledger_table.remove_all()
+
+
+def test_a_table_that_another_run_has_replaced_is_no_data_loss(members, nodes, tmp_path, monkeypatch):
+    become_a_watch(tmp_path, monkeypatch)
+    world = members.scenario_in(postgres_lab.namespace(), tmp_path)
+    watch(world, nodes, lambda: members.execute("SELECT count(*) FROM holdfast.ledger"), is_sudden=False)
+    table = find_any_store(world.installation, "database").ledger_table
+    table.create("other1-abcdef")
+    monkeypatch.setattr(ledger, "_REJOIN_LIMIT_S", 2.0)  # the read is retried for this long
+    try:
+        assert verdict(judging.assert_no_lost_writes, world) == "inconclusive"
+    finally:
+        table.remove_all()

@@ -25,7 +25,7 @@ from holdfast.faults.means import Means
 from holdfast.observer.run import ObserverError
 from holdfast.profiles import Profile
 from holdfast.profiles.stores import StoreSection
-from holdfast.profiles.watch import NO_SERVICE, parse_duration
+from holdfast.profiles.watch import NO_SERVICE_REASON, parse_duration
 from holdfast.report.commands import record_file
 from holdfast.report.folders import results_dir
 from holdfast.report.redaction import mask_secrets
@@ -59,7 +59,7 @@ def run_command(world: World, name: str, scenario_id: str, show: Show) -> None:
     profile = world.suite.profile
     if reason := why_undefined(profile, name):
         raise Unknown(f"this step {reason}")
-    _skip_unless_writers_can_follow(world, name)
+    _skip_if_writing_to_a_pod_ip(world)
     spec = CommandSpec(name, profile.commands[name], workspace_dir(), dict(os.environ))
     mask_secrets(*secrets_in_arguments(spec.arguments))
     file = _record_file_for(world, spec, scenario_id)
@@ -76,12 +76,12 @@ def run_command(world: World, name: str, scenario_id: str, show: Show) -> None:
         world.contradiction = doubt  # the Then steps can still fail, but the scenario cannot pass
 
 
-def _skip_unless_writers_can_follow(world: World, command: str) -> None:
-    """Raise Skipped if the command could replace a pod that the traffic reaches only by its IP address."""
+def _skip_if_writing_to_a_pod_ip(world: World) -> None:
+    """Raise Skipped if a command could replace a pod that the traffic reaches only by its IP address."""
     for traffic in world.all_traffic:
         store = traffic.members if isinstance(traffic, Writers) else None
         if store and isinstance(store.entry, StoreSection) and store.entry.is_reached_by_pod_ip:
-            raise Skipped(f'the store "{store.name}" cannot be measured during the command "{command}": {NO_SERVICE}')
+            raise Skipped(f'the store "{store.name}" cannot be measured during a command: {NO_SERVICE_REASON}')
 
 
 def _find_pause_in_traffic(world: World) -> Explanation | None:

@@ -12,7 +12,7 @@ from pathlib import Path
 
 from holdfast.base.files import write_atomically
 from holdfast.profiles import Profile
-from holdfast.profiles.watch import NO_SERVICE, WatchLimits
+from holdfast.profiles.watch import NO_SERVICE_REASON, WatchLimits
 from holdfast.runner.feature_targets import FeatureTarget, target_of_entry
 
 _ENVIRONMENT = "from holdfast.runner.hooks import *\nfrom holdfast.commands.watch.hooks import before_features\n"
@@ -82,7 +82,7 @@ def _why_no_writes(profile: Profile, name: str) -> str:
     if store := profile.external_stores.get(name):
         return profile.allow.why_no_test_data(store.name)
     if profile.stores[name].is_reached_by_pod_ip:
-        return NO_SERVICE
+        return NO_SERVICE_REASON
     return profile.why_no_test_data_in(name)
 
 

@@ -258,7 +258,8 @@ def _final_attempts(traffic: Traffic, probe: str, since: float) -> list[Attempt]
     A lost write that was confirmed before the fault at `since` is not part of the outage, so it stays a success.
     """
     journal = _final_journal(traffic)
-    as_client_sees, with_final_outcome = traffic.as_client_sees, traffic.with_final_outcome  # each lookup is slow
+    # Reading an attribute of a Traffic is slow, so do it outside the loop.
+    as_client_sees, with_final_outcome = traffic.as_client_sees, traffic.with_final_outcome
     attempts = []
     for recorded in journal.attempts(probe):
         if recorded.start >= journal.warm_up_ended_at:

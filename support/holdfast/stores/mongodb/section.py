@@ -112,6 +112,11 @@ class MongoSection(StoreSection):
         return "" if self.failover else next(iter(self.services), "")
 
     @property
+    def is_reached_by_pod_ip(self) -> bool:
+        """Whether this is a standalone server without a Service. A replica set advertises its members' host names."""
+        return self.has_pods and not (self.failover or self.way_in)
+
+    @property
     def service_port(self) -> int:
         """The port of the Service through which a standalone server is reached."""
         ports = self.services[self.way_in]

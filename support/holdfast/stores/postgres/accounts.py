@@ -12,7 +12,7 @@ from holdfast.failover.base_store import BaseStore, begin_writing
 from holdfast.failover.credentials import password_of, read_unmasked_secret, tls_of
 from holdfast.observer import presence
 from holdfast.profiles import model
-from holdfast.report.folders import is_watch
+from holdfast.report.folders import is_watch_run
 from holdfast.scenario.platform.store_abilities import ConnectionLimit, ReportsConnectionLimits
 from holdfast.scenario.traffic import Traffic
 from holdfast.stores.postgres.connections import read_limits
@@ -85,17 +85,21 @@ class PostgresBase(BaseStore, ReportsConnectionLimits):
     def require_unused_test_table(self) -> None:
         """Raise Refusal if a watch and another run would share the test table. Raises SqlError.
 
-        The Lease keeps other runs apart, but a watch holds none. A run whose table is replaced would report data loss.
+        Drills take turns through the Lease, but a watch holds none. A run whose table is replaced would report data
+        loss, even if it has stopped writing and only has to read its rows back.
         """
-        other_run = ""
-        if is_watch():
-            other_run = self.ledger_table.other_writing_run(self.system.run)
-        elif watches := presence.live_watches(self.system.cluster):
-            owner = self.ledger_table.owning_run()  # it may have stopped writing, and be reading its rows back
-            other_run = owner if owner in watches else ""
-        if other_run:
-            remedy = "Wait for that run to end. If it was killed, its writers stop within 15 minutes."
-            raise unsafe_target(f'Another run ({other_run}) is writing to the store "{self.name}".', remedy)
+        system, table = self.system, self.ledger_table
+        live_runs = [entry for entry in presence.entries(system.cluster) if entry.alive]
+        rivals = {entry.run for entry in live_runs if entry.is_watch or is_watch_run()}
+        owner = table.owning_run() if rivals or is_watch_run() else ""
+        if is_watch_run() and owner == system.run:  # all scenarios of a watch run at the same time
+            problem = f'Two entries of the watched profiles name the database of the store "{self.name}".'
+            raise unsafe_target(problem, "Watch only one of them, or give each its own `account.database`.")
+        if owner in rivals or (is_watch_run() and table.other_writing_run(system.run)):
+            problem = f'Another run ({owner}) is using the test table in the store "{self.name}".'
+            raise unsafe_target(
+                problem, "Wait for that run to end. If it was killed, its writers stop within 15 minutes."
+            )
 
     @property
     def table(self) -> str:

@@ -136,6 +136,7 @@ class ExternalPostgres(PostgresBase, OutsideStore, ReportsOtherRisks):
         if problems := self.unsettled(Deadline(QUERY_TIMEOUT_S)):
             raise Unknown(f"{problems[0]}, so nothing was written")
         self._require_no_other_run()
+        self.require_unused_test_table()
         system.clean_up("remove the rows of the writers", partial(self._remove_rows, ledger_id))
         table.create(ledger_id, self._timeline_sql)
         rate = SLOW_RATE if self.slow_write_seconds else self.rate

@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+from holdfast.base.errors import Unknown
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Deadline, eventually
 from holdfast.clients.sql import Row, SqlClient, SqlError
+from holdfast.report.folders import is_watch_run
 from holdfast.scenario.platform.workloads import Pod
 from holdfast.scenario.traffic import Traffic
 from holdfast.stores.postgres.cluster import Postgres
@@ -21,6 +23,9 @@ _CAUGHT_UP_SQL = "SELECT pg_is_in_recovery() AND pg_last_wal_replay_lsn() >= %s:
 def read_test_rows(database: Postgres, host: str, traffic: Traffic) -> list[StoredRow]:
     """Return the test rows on one member, from both the application and holdfast's writers. Raises SqlError."""
     direct = read_writer_rows(database.sql, host, database.table, traffic.ledger) if traffic.writes_directly else []
+    # A drill of an older release does not know that it must leave a watch's table alone.
+    if is_watch_run() and database.ledger_table.current_ledger() not in ("", traffic.ledger):
+        raise Unknown(f"another run has replaced {database.table}, so the writes cannot be read back")
     return [*traffic.stored(host), *direct]
 
 

@@ -108,7 +108,7 @@ class RedisSection(EndpointsSection):
     @property
     def is_reached_by_pod_ip(self) -> bool:
         """Whether the write probes know only the current pod's address. In Cluster mode, they look the master up."""
-        return not self.cluster and super().is_reached_by_pod_ip
+        return self.has_pods and not (self.cluster or self.sentinel or self.way_in)
 
     @property
     def default_endpoint(self) -> str:

@@ -67,6 +67,13 @@ def test_a_store_is_left_out_if_its_next_pod_would_be_unreachable(keys: dict[str
     assert ("has no `service`" in " ".join(describe_omissions(cache))) is not is_measured
 
 
+def test_a_store_that_is_reached_by_host_names_needs_no_service() -> None:
+    account = {"secret": "db/password", "user": "app", "database": "app"}
+    entry = {"statefulset": "db", "replicas": 2, "account": account, "writes_to": "db-0.db,db-1.db"}
+
+    assert plan_traffic({"a": profile(promises=["postgres"], web={}, postgres={"orders": entry})})
+
+
 def test_a_flag_overrides_the_profile_and_a_dry_run_runs_nothing(
     workspace: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
