@@ -143,7 +143,8 @@ def test_without_the_opt_in_nothing_hits_the_database(team: Team) -> None:
 
 def test_cutting_the_website_off_from_the_database_needs_no_opt_in(team: Team) -> None:
     team.allow({})
-    ran = team.test("@WB-112", "--name", "of the website does not respond")
+    name = "Customers are not left waiting while the database or cache of the website does not respond"
+    ran = team.test("@WB-112", "--name", name)
     assert ran.code == ExitCode.OK, ran.trouble
 
 
