@@ -227,7 +227,12 @@ def _await_service(incident: RollingDrain, since: float, period: str) -> None:
     traffic.stop()
     # Half of the wait, so that an outage which began late in it still has a verdict.
     judged = LostFailureDomain.judge(incident, FULL_RECOVERY_S / 2)
-    headline = f"Customers were not served {period}: {judged.verdict.reason}"
+    traffic.step_results.conclusions.pop()  # that is nobody's limit, so the report lists the outage without one
+    measured = [incident.measure_endpoint(probe, inf).measurement.bounds for probe in traffic.endpoint_probes]
+    downtime = f"down for {max(measured, key=lambda bounds: bounds.lower)}"
+    if judged.verdict.kind in ("broken", "inconclusive"):
+        judged = replace(judged, verdict=replace(judged.verdict, reason=downtime))
+    headline = f"Customers were not served {period}: {downtime}"
     expect(judged, keeps_the_promise("customers served again", figure_told=True), headline)
     raise Unknown(f"requests did not succeed steadily {period}, so no further node was drained")
 

@@ -95,6 +95,14 @@ def test_it_stops_at_the_first_node_that_does_not_recover(world, cloud, monkeypa
     assert set(cloud.evicted()) == {"front-1", "notes-1"}
 
 
+def test_an_outage_without_an_end_is_reported_without_an_invented_limit(world):
+    world.traffic.run.journal = journal(attempts("looks", 90.0))
+    with pytest.raises(Broken, match="no recovery observed") as raised:
+        rolling_drain.drain_in_turn(world)
+    assert "limit" not in str(raised.value)
+    assert world.traffic.step_results.conclusions == []
+
+
 @pytest.mark.parametrize(
     ("first", "error"),
     [
