@@ -12,6 +12,7 @@ from itertools import takewhile
 from math import inf
 from typing import Any
 
+from holdfast.base.english import counted
 from holdfast.base.errors import Broken, Unknown, explanation_of
 from holdfast.base.explanation import Detail, Explanation
 from holdfast.base.waiting import SYSTEM_CLOCK
@@ -176,12 +177,17 @@ class JourneyTraffic(Traffic):
             rows.extend(row for row in self._read_back_rows(write_index) if row.key not in overwritten)
         return rows
 
+    @property
+    def has_seen_team_change(self) -> bool:
+        """Whether the team's command, or a watched period, has begun in this traffic's scenario."""
+        return self.customer is not None and has_team_change(self.customer.system)
+
     def still_fails_after_change(self) -> bool:
         """Return whether the team has changed something, and the journey has not recovered since.
 
         A missing record then proves nothing: a website that cannot reach its store may answer 404 to everything.
         """
-        if self.customer is None or not has_team_change(self.customer.system):
+        if not self.has_seen_team_change:
             return False
         outages = downtime(self.attempts(self.leading), since=-inf).outages
         return any(not outage.recovered for outage in outages)
@@ -400,8 +406,23 @@ class _Cleanup:
         if self.traffic and self.traffic.still_fails_after_change():
             records = replace(records, absence_proves_removal=False)
         removal = RecordRemoval(records, writes, self.leftover_counters[write_index])
-        for caveat in removal.run():
-            attach_caveat(caveat)
+        try:
+            for caveat in removal.run():
+                attach_caveat(caveat)
+        finally:
+            self._report_records_in_a_former_store(write_index, sum(written.lost for written in writes))
+
+    def _report_records_in_a_former_store(self, write_index: int, lost_count: int) -> None:
+        """Count lost records as possible leftovers if the team's change may have moved the website to another store."""
+        records, counter = self.records[write_index], self.leftover_counters[write_index]
+        if not lost_count or not has_team_change(records.customer.system):
+            return
+        least, most = counter.count()
+        counter.set_remaining(least, most - least + lost_count)
+        attach_caveat(
+            f"If the change has connected the website to another store, the {counted(lost_count, 'missing record')} "
+            f"may still be in the previous one. Their names begin with {records.customer.shared.prefix}."
+        )
 
     def _report_lost_sessions(self, write_index: int) -> None:
         """Count the records whose sessions the observer has lost. Raises Unknown if they were to be removed."""

@@ -68,9 +68,10 @@ def test_a_loss_with_a_working_journey_is_broken(lab, notes):
     notes.notes.clear()
     end_with(lab, scenario, notes)
 
-    with raises_explained(Broken, headline="are missing"):
+    with raises_explained(Broken, headline="after the change"):
         read_back.assert_every_write_once(scenario.world)
-    assert (scenario.run_clean_ups(), notices(lab)) == ([], [])
+    assert scenario.run_clean_ups() == []
+    assert "are stored is unknown" in notices(lab)[0]  # the website may have been moved to an empty store
 
 
 def test_without_a_teams_change_missing_records_are_lost(lab, notes):

@@ -236,7 +236,8 @@ def _report_wrong_writes(
     lost = [write for write in traffic.writes_to_compare() if format_write_id(write.probe, write.seq) in lost_names]
     if lost:
         _count_as_failed(traffic, lost)
-        when = lost_writes.describe_timing(lost, incident.fault_started_at, incident.impact_ended_at)
+        event = "the change" if isinstance(traffic, JourneyTraffic) and traffic.has_seen_team_change else "the fault"
+        when = lost_writes.describe_timing(lost, incident.fault_started_at, incident.impact_ended_at, event)
         example = lost[len(lost) // 2]
         response = lost_writes.describe_response("for example, one", example, _response_to(traffic, example))
         explanation = replace(

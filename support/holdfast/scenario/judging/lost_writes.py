@@ -56,8 +56,8 @@ def attach_wrong_writes(places: Sequence[LedgerVerdict]) -> None:
         attach_text("Wrong writes", "\n".join(verdict.format_details() for verdict in places))
 
 
-def describe_timing(lost: Sequence[Attempt], fault: float, over: float) -> str:
-    """Describe how many lost writes were confirmed before, during and after a fault that lasted until `over`."""
+def describe_timing(lost: Sequence[Attempt], fault: float, over: float, event: str = "the fault") -> str:
+    """Describe how many lost writes were confirmed before, during and after an event that lasted until `over`."""
     offsets_by_phase: dict[str, list[float]] = {"before": [], "during": [], "after": []}
     for write in lost:
         if write.end <= fault:
@@ -70,7 +70,7 @@ def describe_timing(lost: Sequence[Attempt], fault: float, over: float) -> str:
     counts = []
     for phase, offsets in offsets_by_phase.items():
         if offsets:
-            counts.append(f"{len(offsets)} {phase} the fault ({_format_range(offsets)})")
+            counts.append(f"{len(offsets)} {phase} {event} ({_format_range(offsets)})")
     return f"lost writes were confirmed: {', '.join(counts)}"
 
 
