@@ -31,7 +31,7 @@ from holdfast.report.verdict import (
     tally,
     verdict_label,
 )
-from holdfast.report.writes import WriteCounts, writes_of
+from holdfast.report.writes import WriteCounts, has_inconclusive_read_back, writes_of
 from holdfast.verdicts.restore import format_time_span
 
 # "skipped": selected, but skipped for a reason. "not run": not selected, or no scenario exists.
@@ -63,6 +63,7 @@ class ScenarioReport:
     timeline: FaultTimeline | None = None
     legacy_charts: Sequence[Path] = ()  # what earlier releases have drawn in place of a timeline
     requests: RequestFigures | None = None  # only a watch records them
+    writes_inconclusive: bool = False  # only a watch records that
 
     @property
     def has_timeline(self) -> bool:
@@ -275,6 +276,7 @@ def read_run(results: Path, verdict: RunVerdict) -> RunReport:
             inferences=read_inferences(raw_result, results),
             timeline=timeline_of(raw_result, results),
             requests=requests_of(raw_result, results),
+            writes_inconclusive=has_inconclusive_read_back(raw_result, results),
             legacy_charts=legacy_charts_of(raw_result, results),
         )
         checks.append(check)

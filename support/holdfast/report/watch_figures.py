@@ -24,7 +24,7 @@ def watch_figures(run: RunReport) -> dict[str, dict[str, str]]:
                 _describe_downtime(check),
                 check.requests.describe_failures(),
                 check.requests.describe_latency(),
-                describe_lost_writes(check.writes) if check.writes else "not checked",
+                _describe_writes(check),
             )
             figures[f"{check.result.subject}: {check.result.name}"] = dict(zip(FIGURE_NAMES, values, strict=True))
     return dict(sorted(figures.items()))
@@ -49,13 +49,19 @@ def read_change_summary(results: Path) -> list[str]:
     return list(dict.fromkeys(lines))
 
 
+def _describe_writes(check: ScenarioReport) -> str:
+    if check.writes:
+        return describe_lost_writes(check.writes)
+    return "inconclusive" if check.writes_inconclusive else "not checked"
+
+
 def _describe_downtime(check: ScenarioReport) -> str:
     measured = [fault_outage.outage for fault_outage in check.outages]
     if not measured:
         return "inconclusive"
     outages = [outage for outage in measured if not outage.is_pause]
     if not outages:
-        return f"none ({format_outage_duration(measured[0])} between two responses)"
+        return f"none seen ({format_outage_duration(measured[0])} between two responses)"
     worst = max(outages, key=lambda outage: (outage.most is None, outage.least))
     count = f" (the longest of {len(outages)})" if len(outages) > 1 else ""
     return format_outage_duration(worst) + count

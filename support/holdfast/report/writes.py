@@ -11,6 +11,7 @@ from holdfast.report.attach import attach_json, read_attached
 from holdfast.verdicts.ledger import LedgerVerdict
 
 _ATTACHMENT_NAME = "Writes confirmed and lost"
+_INCONCLUSIVE_NAME = "Writes could not be checked"
 
 
 @dataclass(frozen=True, slots=True)
@@ -26,6 +27,16 @@ def attach_writes(ledgers: Sequence[LedgerVerdict]) -> None:
     attach_json(
         _ATTACHMENT_NAME, {ledger.place: asdict(WriteCounts(ledger.confirmed, len(ledger.lost))) for ledger in ledgers}
     )
+
+
+def attach_inconclusive_read_back() -> None:
+    """Record in the running step that its check for lost writes has no result."""
+    attach_json(_INCONCLUSIVE_NAME, {"verdict": "inconclusive"})
+
+
+def has_inconclusive_read_back(raw_result: Mapping[str, Any], results: Path) -> bool:
+    """Return whether a step of this Allure result has recorded that its check for lost writes has no result."""
+    return any(read_attached(raw_result, results, _INCONCLUSIVE_NAME))
 
 
 def writes_of(raw_result: Mapping[str, Any], results: Path) -> WriteCounts | None:

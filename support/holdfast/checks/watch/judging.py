@@ -19,6 +19,7 @@ from holdfast.failover import ledger, readers
 from holdfast.profiles.stores import QUEUE
 from holdfast.report.outages import PublishedOutage, describe_outage, verdict_of_bounds
 from holdfast.report.requests import RequestFigures
+from holdfast.report.writes import attach_inconclusive_read_back
 from holdfast.scenario.incident import incident_of
 from holdfast.scenario.inspections.comparison import has_no_differences
 from holdfast.scenario.judging.outages import unreported_outages
@@ -40,6 +41,14 @@ def end_traffic(world: World, within: float) -> None:
 
 def assert_no_lost_writes(world: World) -> None:
     """Raise Broken unless every confirmed write is read back intact."""
+    try:
+        _compare_writes(world)
+    except Unknown:
+        attach_inconclusive_read_back()
+        raise
+
+
+def _compare_writes(world: World) -> None:
     store = world.suite.profile.stores.get(world.subject)
     if store is None:
         _require_readable(world)

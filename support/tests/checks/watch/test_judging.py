@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Callable, Collection
+from pathlib import Path
 from typing import Any
 from unittest.mock import MagicMock
 
@@ -13,9 +14,13 @@ from holdfast.base.errors import Broken, Unknown
 from holdfast.base.explanation import Explanation
 from holdfast.checks.watch import judging
 from holdfast.checks.watch.change import ChangeIncident, ChangeResult, assert_deployment_complete
+from holdfast.report.model import read_run
+from holdfast.report.verdict import judge, read_results
+from holdfast.report.watch_figures import watch_figures
 from holdfast.scenario.traffic import Traffic
 from holdfast.scenario.world import World
 from holdfast.verdicts.attempts import Journal
+from support.tests.report.test_one_outcome import result as allure_result
 
 
 def watched(
@@ -129,3 +134,27 @@ def test_five_seconds_without_evidence_pass_only_a_limit_into_which_they_fit(bli
     assert [verdict(judging.assert_failed_requests, world, limit) for limit in ("0", "0.5%")] == ["inconclusive"] * 2
     assert verdict(judging.assert_downtime, world, 10) == "kept"
     assert [verdict(judging.assert_failed_requests, world, limit) for limit in ("60", "10%")] == ["kept"] * 2
+
+
+def test_an_inconclusive_read_back_is_not_shown_as_unchecked(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    attachments = []
+
+    def attach(body: str, name: str, _kind: object) -> None:
+        attachments.append({"name": name, "source": f"{len(attachments)}.json"})
+        (tmp_path / attachments[-1]["source"]).write_text(body)
+
+    def shown_for_writes() -> str:
+        step = {"name": "Then all is there", "status": "broken", "attachments": attachments}
+        (tmp_path / "x-result.json").write_text(json.dumps(allure_result("broken") | {"steps": [step]}))
+        run = read_run(tmp_path, judge({"WB-101": "web"}, {}, read_results(tmp_path)))
+        (figures,) = watch_figures(run).values()
+        return figures["Confirmed writes"]
+
+    monkeypatch.setattr("allure.attach", attach)
+    monkeypatch.setattr(judging, "_compare_writes", MagicMock(side_effect=Unknown("The website does not answer.")))
+    world = watched()
+    judging.assert_failed_requests(world, "")
+    assert shown_for_writes() == "not checked"
+
+    assert verdict(judging.assert_no_lost_writes, world) == "inconclusive"
+    assert shown_for_writes() == "inconclusive"
