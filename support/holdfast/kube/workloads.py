@@ -155,7 +155,7 @@ def why_not_started(status: Json) -> str:
             return _describe_waiting_state(str(waiting.get("reason", "")), str(waiting.get("message", "")))
     for condition in status.get("conditions", []):
         if condition["type"] == "PodScheduled" and condition["status"] != "True":
-            return f"cannot be scheduled: {condition.get('message', '')[:_QUOTED_LENGTH]}"
+            return f"cannot be scheduled: {_quote(condition.get('message', ''))}"
     return ""
 
 
@@ -201,7 +201,7 @@ def _describe_waiting_state(reason: str, message: str) -> str:
     missing = _MISSING_KEY.search(message)
     if missing:
         return f"cannot start: key {missing['key']} missing in {missing['kind']} {missing['name']}"
-    return f"cannot start: {reason} {message[:_QUOTED_LENGTH]}".strip()
+    return f"cannot start: {reason} {_quote(message)}".strip()
 
 
 def mount_containing(pod: Json, container: str, directory: str) -> Json | None:
@@ -218,3 +218,8 @@ def is_on_claim(pod: Json, container: str, directory: str) -> bool:
     """Return whether a container's directory is on a PersistentVolumeClaim."""
     mount = mount_containing(pod, container, directory)
     return mount is not None and mount["name"] in claims_of(pod)
+
+
+def _quote(message: str) -> str:
+    """Return the start of a Kubernetes message, with an ellipsis if there is more."""
+    return message if len(message) <= _QUOTED_LENGTH else f"{message[: _QUOTED_LENGTH - 3]}..."

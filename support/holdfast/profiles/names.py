@@ -34,7 +34,9 @@ def mistakes_in_names(body: Any) -> Iterator[str]:
             f"{name} {suffix}": (*location, key) for key, suffix in keys.items() if names_at(body, *location, key)
         }
     names = [*(name for name, _ in locations), *names_at(body, "web")]
-    yield from (f"{name} is the name of two entries." for name, times in Counter(names).items() if times > 1)
+    for name, times in Counter(names).items():
+        if times > 1:
+            yield f"{name} is the name of two entries. Rename one: each website, workload and store needs its own."
     outside = {name for name, location in locations if names_at(body, *location, "external")}
     entries = {name: location for name, location in entries.items() if name not in outside}
     paths_needing_pods = [*((*path, "reaches") for path in entries.values()), ("fault_proxy", "routes")]
