@@ -227,7 +227,8 @@ def _await_service(incident: RollingDrain, since: float, period: str) -> None:
     traffic.stop()
     # Half of the wait, so that an outage which began late in it still has a verdict.
     judged = LostFailureDomain.judge(incident, FULL_RECOVERY_S / 2)
-    traffic.step_results.conclusions.pop()  # that is nobody's limit, so the report lists the outage without one
+    # The scenario has not promised that limit. Without the judgement, the report lists the outage with no limit.
+    traffic.step_results.conclusions.pop()
     measured = [incident.measure_endpoint(probe, inf).measurement.bounds for probe in traffic.endpoint_probes]
     downtime = f"down for {max(measured, key=lambda bounds: bounds.lower)}"
     if judged.verdict.kind in ("broken", "inconclusive"):

@@ -90,12 +90,16 @@ class PostgresBase(BaseStore, ReportsConnectionLimits):
         """
         system, table = self.system, self.ledger_table
         live_runs = [entry for entry in presence.entries(system.cluster) if entry.alive]
-        rivals = {entry.run for entry in live_runs if entry.is_watch or is_watch_run()}
-        owner = table.owning_run() if rivals or is_watch_run() else ""
-        if is_watch_run() and owner == system.run:  # all scenarios of a watch run at the same time
+        is_watch = is_watch_run()
+        conflicting_runs = {entry.run for entry in live_runs if is_watch or entry.is_watch}
+        if not is_watch and not conflicting_runs:
+            return
+        owner = table.owning_run()
+        if is_watch and owner == system.run:  # all scenarios of a watch run at the same time
             problem = f'Two entries of the watched profiles name the database of the store "{self.name}".'
             raise unsafe_target(problem, "Watch only one of them, or give each its own `account.database`.")
-        if owner in rivals or (is_watch_run() and table.other_writing_run(system.run)):
+        # A run that was killed has no heartbeat, but its writers may still be running.
+        if owner in conflicting_runs or (is_watch and table.other_writing_run(system.run)):
             problem = f'Another run ({owner}) is using the test table in the store "{self.name}".'
             raise unsafe_target(
                 problem, "Wait for that run to end. If it was killed, its writers stop within 15 minutes."
