@@ -29,6 +29,11 @@ _AUDIT_POLICY = "/opt/holdfast/audit.yaml"
 _AUDIT_FOLDER = "/var/log/kubernetes"
 _AUDIT_LOG = f"{_AUDIT_FOLDER}/audit.log"
 _CREATE_IF_MISSING = "DirectoryOrCreate"
+# The kubelet's garbage collector ignores containers younger than this (default: 0 s). It keeps only the newest stopped
+# container of each name, and counts one that is still starting as stopped. So if it ran during a restart, it would
+# delete the crashed container, and with it the exit code in `lastState` and the previous log.
+# The flag is deprecated, but KubeletConfiguration has no field for it.
+_MIN_CONTAINER_AGE = "1m"
 
 
 def _extra_args(**values: str) -> list[dict[str, str]]:
@@ -43,7 +48,7 @@ def _registration(node: EmbeddedNode) -> Document:
         "criSocket": SOCKET,
         "imagePullPolicy": "Never",
         "taints": [],  # with only three nodes, the control plane must run workloads too
-        "kubeletExtraArgs": _extra_args(node_ip=node.address),
+        "kubeletExtraArgs": _extra_args(node_ip=node.address, minimum_container_ttl_duration=_MIN_CONTAINER_AGE),
     }
 
 

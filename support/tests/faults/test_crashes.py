@@ -1,5 +1,6 @@
 """Crashes: the choice of mechanism, that SIGKILL precedes any deletion, and what counts as proof."""
 
+import copy
 import json
 
 import pytest
@@ -96,6 +97,18 @@ def test_a_missing_permission_skips_the_scenario_and_names_the_grant(fault):
 def test_a_process_1_that_has_not_ended_by_the_sigkill_is_no_proof(end):
     with pytest.raises(FaultFailed, match=r"must have ended|not from holdfast's SIGKILL"):
         Node(PROCESS_1, kill=Unreachable(0, "broke", "") if end is None else 137, end=end).inject(crash())
+
+
+def test_a_crash_is_proven_even_if_the_kubelet_has_garbage_collected_the_container():
+    node, fault = Node(PROCESS_1), crash()
+    cluster = node.as_cluster()
+    fault.arm(cluster, "theirs:1")
+    fault.inject(cluster)
+
+    restarted = copy.deepcopy(node.pod)
+    restarted["status"]["containerStatuses"][0].update(containerID="two", restartCount=1, lastState={})
+    node.put("pods", restarted, "shop")
+    assert fault.verify_injected(cluster, 0.1).endswith("its container is gone")
 
 
 def test_the_ephemeral_container_takes_the_user_that_process_1_really_has():

@@ -10,6 +10,7 @@ from typing import Any
 from unittest.mock import MagicMock
 
 import pytest
+import yaml
 
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.clusters.base import ImageArchive
@@ -89,6 +90,14 @@ def test_the_nodes_share_the_hosts_resources(monkeypatch: pytest.MonkeyPatch) ->
     assert kubeadm.kubelet_settings(3)["systemReserved"] == {"cpu": "640m", "memory": memory}
     assert kubeadm.kubelet_patch(3) == {"systemReserved": {"cpu": "420m", "memory": memory}}
     assert kubeadm.kubelet_patch(1)["systemReserved"]["cpu"] == "0m"
+
+
+def test_no_node_garbage_collects_a_crashed_container_during_its_restart() -> None:
+    first = kubeadm.init_settings(EmbeddedNode(1), "token", "v1.34.3", "3.4")
+    joining = kubeadm.join_settings(EmbeddedNode(2), EmbeddedNode(1), "token", "hash")
+    for settings in (first, joining):
+        registration = next(yaml.safe_load_all(settings))["nodeRegistration"]
+        assert {"name": "minimum-container-ttl-duration", "value": "1m"} in registration["kubeletExtraArgs"]
 
 
 def test_nodes_have_fixed_names_and_addresses() -> None:
