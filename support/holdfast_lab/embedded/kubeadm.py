@@ -29,10 +29,10 @@ _AUDIT_POLICY = "/opt/holdfast/audit.yaml"
 _AUDIT_FOLDER = "/var/log/kubernetes"
 _AUDIT_LOG = f"{_AUDIT_FOLDER}/audit.log"
 _CREATE_IF_MISSING = "DirectoryOrCreate"
-# The kubelet's garbage collector ignores containers younger than this (default: 0 s). It keeps only the newest stopped
-# container of each name, and counts one that is still starting as stopped. So if it ran during a restart, it would
-# delete the crashed container, and with it the exit code in `lastState` and the previous log.
-# The flag is deprecated, but KubeletConfiguration has no field for it.
+# The kubelet's garbage collector keeps only the newest stopped instance of a container, and counts one that is still
+# starting as stopped. During a restart it can therefore delete the crashed one, with its `lastState` and its log.
+# A minimum age since creation (default: 0 s) hides the starting instance from the collector.
+# --minimum-container-ttl-duration is deprecated, but KubeletConfiguration has no field for it.
 _MIN_CONTAINER_AGE = "1m"
 
 
