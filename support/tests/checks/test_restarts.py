@@ -57,6 +57,19 @@ def test_a_harmless_termination_is_not_reported(life: restarts.ContainerRestarts
     assert restarts.have_not_failed().matches(lives(life))
 
 
+def test_only_a_restart_without_a_recorded_cause_gets_a_note(monkeypatch: pytest.MonkeyPatch) -> None:
+    notes: list[str] = []
+    monkeypatch.setattr(restarts, "attach_caveat", notes.append)
+    status = {"name": "redis", "restartCount": 1, "state": {"running": {}}, "lastState": {}}
+    without_cause = restarts.read_container("redis", {"name": "redis-1", "uid": "u1"}, status)
+    never_restarted = replace(LIFE, restarts=0)
+    crashed = replace(LIFE, last_termination=KILLED)
+
+    restarts.note_restarts_without_cause(lives(never_restarted, crashed, without_cause))
+    (note,) = notes
+    assert "redis of redis-1 has restarted" in note
+
+
 def test_a_termination_during_an_injected_fault_is_not_reported() -> None:
     span = history.FaultSpan(KILLED.at.timestamp() - 20, KILLED.at.timestamp() - 10) if KILLED.at else None
     assert span

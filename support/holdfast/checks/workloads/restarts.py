@@ -10,6 +10,7 @@ from holdfast.base.errors import Unknown
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.faults import history
 from holdfast.kube import Json
+from holdfast.report.caveats import attach_caveat
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import WorkloadState
 
@@ -108,6 +109,19 @@ def _parse_termination(state: Json) -> Termination | None:
     return Termination(
         str(ended.get("reason", "")), int(ended.get("exitCode", 0)), datetime.fromisoformat(at) if at else None
     )
+
+
+def note_restarts_without_cause(snapshot: ContainerSnapshot) -> None:
+    """Add a note to the report for each restart whose cause the kubelet has garbage-collected.
+
+    Such a restart does not fail the check, because it may have followed a node's reboot or an injected fault.
+    """
+    for container in snapshot.containers:
+        if container.restarts and container.last_termination is None:
+            attach_caveat(
+                f"The container {container.container} of {container.pod} has restarted, but Kubernetes no longer "
+                "records why. It may have crashed: check the pod's events and your log archive."
+            )
 
 
 def have_not_failed() -> ComplaintMatcher[ContainerSnapshot]:
