@@ -101,6 +101,8 @@ def test_a_fault_does_not_outlive_a_killed_run(run: Run, tmp_path: Path, promise
     try:
         begun = within(120, lambda: bool(_open_intents("processes-frozen", "machine-power-off")))
         assert begun, f"no fault was begun: {(tmp_path / 'run').read_text()}"
+        # A fault is recorded before it is injected. A kill in between would leave nothing to revert.
+        assert within(30, _fault_is_in_effect), f"the fault had no effect: {(tmp_path / 'run').read_text()}"
     finally:
         os.killpg(run_of_fault.pid, signal.SIGKILL)
         run_of_fault.wait()
@@ -109,6 +111,13 @@ def test_a_fault_does_not_outlive_a_killed_run(run: Run, tmp_path: Path, promise
     assert all(node.powered for node in EmbeddedProvider().status().nodes)
     # The janitor ends its probes when it mends; one on a machine that was away is told when it is back.
     assert within(30, lambda: not _probing()), f"still making requests: {_probing()}"
+
+
+def _fault_is_in_effect() -> bool:
+    """Return whether the recorded fault has powered off its node, or frozen its processes."""
+    if _open_intents("machine-power-off"):
+        return not all(node.powered for node in EmbeddedProvider().status().nodes)
+    return bool(_frozen())
 
 
 def _becomes_healthy(run: Run) -> bool:

@@ -90,8 +90,6 @@ def cluster() -> Cluster:
 @pytest.fixture(scope="module")
 def teams(cluster: Cluster, run: Run, tmp_path_factory: pytest.TempPathFactory) -> Iterator[list[Team]]:
     """Create two teams. The second uses the image's fully qualified name, so it gets a separate observer."""
-    names = {name for node in cluster.list("nodes") for image in node["status"]["images"] for name in image["names"]}
-    (full,) = (name for name in names if name.endswith(f"/{OWN_IMAGE}"))
     container = {"name": "app", "image": OWN_IMAGE, "command": ["python3", "-m", "http.server"]}
     pod = {
         "metadata": {"labels": {"app": "app"}},
@@ -106,7 +104,7 @@ def teams(cluster: Cluster, run: Run, tmp_path_factory: pytest.TempPathFactory) 
         cluster.apply({"apiVersion": "v1", "kind": "Service", "metadata": {"name": "app"}, "spec": service}, name)
     assert within(SOON_S, lambda: all(sum(map(is_ready, cluster.list("pods", name))) == 2 for name in (ONE, TWO)))
     folder, history = tmp_path_factory.mktemp("teams"), fault_log.entries(cluster)
-    made = [Team(ONE, OWN_IMAGE, folder, run), Team(TWO, full, folder, run)]
+    made = [Team(ONE, OWN_IMAGE, folder, run), Team(TWO, f"docker.io/{OWN_IMAGE}", folder, run)]
     yield made
     run(HOLDFAST, "--profile", ",".join(team.profile() for team in made), "uninstall")
     for team in made:
