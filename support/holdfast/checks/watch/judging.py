@@ -217,8 +217,9 @@ def _unless_locked_out(world: World) -> Iterator[None]:
         rotated = world.things.get(ChangeResult).rotated_credentials
         if not rotated:
             raise
-        note = (
-            f"holdfast's traffic kept the old value of {', '.join(rotated)}, so only its own requests may have failed."
-        )
+        # This belongs in the headline: summaries leave out notes, and would read like a real outage.
+        reason = "The change replaced holdfast's own password, so customers may not have been affected. "
+        note = f"holdfast's traffic kept the old value of {', '.join(rotated)}."
         remedy = "Give holdfast an account that the change leaves alone."
-        raise Unknown(replace(explanation_of(broken), remedies=[remedy]).with_note("Note", note)) from broken
+        explanation = replace(explanation_of(broken), remedies=[remedy])
+        raise Unknown(explanation.prefixed(reason).with_note("Note", note)) from broken
