@@ -21,6 +21,7 @@ from holdfast.runner.reading import selection
 from holdfast.runner.run_hooks import RunHooks, RunRequest, Scheduler
 from holdfast_lab import METRICS_SERVER, bring_up, missing_program_reason, provision, reservation, systems
 from holdfast_lab.capacity import SystemScheduler
+from holdfast_lab.embedded.platform import DEFAULT_NODES
 from holdfast_lab.provider import LabProvider
 
 
@@ -42,7 +43,8 @@ class LabHooks(RunHooks):
                     provision.chosen_scenarios(request.arguments, _load_profiles(where).values()), steps
                 )
             meanwhile = _install_renderer if request.renders_report else lambda: None
-            bring_up.up(lambda: _required_systems(where, folders), request.nodes, self.platform, steps, meanwhile)
+            nodes = request.nodes or len(self.platform.nodes()) or DEFAULT_NODES
+            bring_up.up(lambda: _required_systems(where, folders), nodes, self.platform, steps, meanwhile)
             yield
 
     def install_missing(self, scenarios: Collection[Set[str]], profiles: Collection[str]) -> None:

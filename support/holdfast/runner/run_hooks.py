@@ -23,7 +23,7 @@ class RunRequest:
 
     run: str  # its id
     arguments: Sequence[str]  # for behave
-    nodes: int  # how many, if a cluster has to be created
+    nodes: int | None  # the size of a local cluster; None keeps the size of an existing one
     failed_folders: Set[str] | None  # with --failed: the feature folders that had failures
     renders_report: bool = True
 

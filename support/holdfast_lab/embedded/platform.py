@@ -4,12 +4,14 @@ from __future__ import annotations
 
 import json
 import shutil
+import subprocess
 import time
 from collections.abc import Sequence
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from holdfast.base.english import counted
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.progress import ProgressReporter
 from holdfast.clusters import fault_log
@@ -18,7 +20,7 @@ from holdfast.kube.client import Cluster
 from holdfast.observer.install import ensure_namespace
 from holdfast.programs import conda
 from holdfast.programs.cache import digest
-from holdfast.programs.commands import run
+from holdfast.programs.commands import CommandFailed, run
 from holdfast_lab.embedded import addons, host, images, network, platform_images, routes, seed
 from holdfast_lab.embedded.cluster import EmbeddedCluster
 from holdfast_lab.embedded.compiled import Compiled
@@ -27,9 +29,11 @@ from holdfast_lab.embedded.layout import HERE, RUN_DIR, EmbeddedNode, Folders
 from holdfast_lab.embedded.nodes import NodeContainers, unmount_below
 from holdfast_lab.embedded.outside import ExternalServerManager
 from holdfast_lab.embedded.routes import InstallRoute
+from holdfast_lab.embedded.user_objects import read_user_objects
 from holdfast_lab.node_faults import ContainerNodeFaults
 
 DEFAULT_NODES = 3  # if one node fails, two are left to take over its pods
+_MAX_NAMED_OBJECTS = 5  # in one message
 
 
 @dataclass
@@ -148,10 +152,53 @@ class EmbeddedProvider:
             self.steps.say("the last `holdfast up` was interrupted; recreating the cluster")
             self._remove()
         elif record and (record.get("made_of") != self._cluster_digest(route) or record.get("nodes") != nodes):
+            self._require_no_user_objects(nodes, route)
             self.steps.say(
                 "the existing cluster has different programs, settings or a different number of nodes; recreating it"
             )
             self._remove()
+
+    def _require_no_user_objects(self, nodes: int, route: InstallRoute) -> None:
+        """Raise Refusal unless the cluster can be recreated without destroying something that a user has deployed."""
+        record = self._read_record()
+        if record.get("made_of") == self._cluster_digest(route):
+            problem = f"The embedded cluster must be recreated to go from {record['nodes']} to {counted(nodes, 'node')}"
+            remedy = f"Keep it by passing `--nodes {record['nodes']}`, or delete it with `holdfast down`."
+        else:
+            problem = "The embedded cluster must be recreated, because holdfast now uses other programs or settings"
+            remedy = "Save what you need, delete the cluster with `holdfast down`, and repeat your command."
+        remedy = f"Nothing was deleted. {remedy}"
+
+        try:
+            user_objects = read_user_objects(self._start_for_inspection())
+        except (Refusal, CommandFailed, RuntimeError, subprocess.TimeoutExpired) as error:
+            self.steps.say(f"cannot read the existing cluster: {error}")
+            message = f"{problem}. holdfast could not check whether that would delete workloads of yours."
+            raise Refusal(message, remedy, ExitCode.IN_THE_WAY) from error
+        if user_objects:
+            named = ", ".join(user_objects[:_MAX_NAMED_OBJECTS])
+            if others := user_objects[_MAX_NAMED_OBJECTS:]:
+                named += f" and {len(others)} more"
+            message = f"{problem}. That would delete {named}, which holdfast did not create."
+            raise Refusal(message, remedy, ExitCode.IN_THE_WAY)
+
+    def _start_for_inspection(self) -> EmbeddedCluster:
+        """Return the existing cluster with its API server ready. Its nodes are started if they are off."""
+        cluster = self.cluster()
+        if not cluster.api_is_ready():
+            with self.steps.step("starting the existing cluster to check for your workloads", usually_s=15):
+                self._start_nodes(cluster.containers)
+                cluster.wait_for_api()
+        return cluster
+
+    def _start_nodes(self, containers: NodeContainers) -> None:
+        """Set up the network, and start the nodes that are off."""
+        network.up()
+        (RUN_DIR / "owner").write_text(str(self.folders.state))
+        if not containers.running():
+            self.outside.stop_all()
+            containers.clear_podman_state()  # after a power cut, podman still lists containers that no longer exist
+        containers.start(containers.nodes)
 
     def _bring_up(self, nodes: int, route: InstallRoute, system_archives: Sequence[ImageArchive]) -> None:
         """Start the nodes, set up Kubernetes and its add-ons where necessary, and wait until they are ready."""
@@ -163,8 +210,6 @@ class EmbeddedProvider:
         self._write_record(nodes, root, route, complete=cluster_exists)
         containers = self._containers(nodes)
         cluster = EmbeddedCluster(containers)
-        network.up()
-        (RUN_DIR / "owner").write_text(str(self.folders.state))
         if not cluster_exists:
             with self.steps.step("copying images to the nodes", usually_s=15):
                 store = seed.seed(archives, root, self.folders, base_archives=platform_archives)
@@ -173,10 +218,7 @@ class EmbeddedProvider:
         started, last_write = time.time(), self._last_etcd_write()
         with self.steps.step("starting the nodes", usually_s=2):
             nodes_were_running = bool(containers.running())
-            if not nodes_were_running:
-                self.outside.stop_all()
-                containers.clear_podman_state()  # after a power cut, podman still lists containers that no longer exist
-            containers.start(containers.nodes)
+            self._start_nodes(containers)
             cluster.load(archives)
         with self.steps.step("setting up the control plane", usually_s=1 if cluster_exists else 10):
             cluster.init(route)

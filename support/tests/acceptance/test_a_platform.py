@@ -10,6 +10,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
+from holdfast.base.errors import ExitCode
 from holdfast.base.paths import state_dir
 from holdfast.report.folders import reports_dir
 from holdfast_lab.embedded import images, platform_images
@@ -56,6 +57,18 @@ def test_status_and_kubectl_answer(run: Run) -> None:
     assert "embedded: ready" in run(HOLDFAST, "status").text
     nodes = json.loads(run(HOLDFAST, "kubectl", "get", "nodes", "-o", "json").text)["items"]
     assert [node["metadata"]["name"] for node in nodes] == ["holdfast-1", "holdfast-2", "holdfast-3"]
+
+
+@pytest.mark.every_time
+def test_a_cluster_with_a_users_namespace_is_not_recreated(run: Run) -> None:
+    assert run(HOLDFAST, "kubectl", "create", "namespace", "our-team").code == ExitCode.OK
+    try:
+        refused = run(HOLDFAST, "up", "--nodes", "1")
+        assert refused.code == ExitCode.IN_THE_WAY, refused.trouble
+        assert "would delete the namespace our-team, which" in refused.text  # and nothing of the shop
+        assert run(HOLDFAST, "kubectl", "get", "namespace", "our-team").code == ExitCode.OK
+    finally:
+        run(HOLDFAST, "kubectl", "delete", "namespace", "our-team", "--wait=false")
 
 
 @pytest.mark.every_time

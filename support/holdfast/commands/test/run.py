@@ -42,7 +42,7 @@ RunBehave = Callable[[Sequence[str], dict[str, str]], int]  # takes arguments an
 
 def test(
     arguments: Sequence[str],
-    nodes: int,
+    nodes: int | None,
     jobs: int | None,
     seed: int | None,
     *,
@@ -56,7 +56,7 @@ def test(
 
     `failed` reruns only the last run's failures, and continues its report. `notify` is a webhook URL that receives the
     outcome, even if the run cannot start. `in_cluster` runs behave as a Job. Without `render`, no HTML is built.
-    `run_behave` takes the place of the function `behave`.
+    `run_behave` takes the place of the function `behave`. If `nodes` is None, a local cluster keeps its size.
     """
     progress = ProgressReporter()
 
@@ -116,7 +116,7 @@ test.__test__ = False  # type: ignore[attr-defined]  # pytest takes functions of
 
 def _prepare_and_run(
     arguments: Sequence[str],
-    nodes: int,
+    nodes: int | None,
     jobs: int | None,
     seed: int | None,
     progress: ProgressReporter,

@@ -29,7 +29,6 @@ from holdfast.report.watch_figures import read_change_summary, watch_figures
 from holdfast.runner.conclusion import read_run_verdict
 
 _USAGE = "Use one of `-- COMMAND`, `--command NAME` and `--for 20m`."
-_LAB_NODES = 3
 _POLL_INTERVAL_S = 0.25
 
 
@@ -88,7 +87,7 @@ class Watch:
         arguments = [*map(str, features), "--tags=not @wip", "--no-summary", *(["--junit"] if request.junit else [])]
         code = run.test(
             arguments,
-            _LAB_NODES,
+            nodes=None,
             jobs=len(features),
             seed=None,
             notify=request.notify,
