@@ -218,7 +218,7 @@ def _unless_locked_out(world: World) -> Iterator[None]:
         if not rotated:
             raise
         # This belongs in the headline: summaries leave out notes, and would read like a real outage.
-        reason = "The change replaced holdfast's own password, so customers may not have been affected. "
+        reason = "A credential of the test traffic has changed, so the effect on customers is unclear. "
         note = f"holdfast's traffic kept the old value of {', '.join(rotated)}."
         remedy = "Give holdfast an account that the change leaves alone."
         explanation = replace(explanation_of(broken), remedies=[remedy])

@@ -88,11 +88,11 @@ def test_downtime(traffic: dict[str, Any], limit: float | None, expected: str) -
     assert verdict(judging.assert_downtime, watched(**traffic), limit) == expected
 
 
-def test_the_headline_says_that_holdfasts_own_password_was_rotated() -> None:
+def test_the_headline_says_that_the_traffics_credential_was_rotated() -> None:
     world = watched(failing=range(300, 1000), rotated_credentials=["db/password"])
     with pytest.raises(Unknown) as raised:
         judging.assert_downtime(world, 5)
-    assert "holdfast's own password" in raised.value.explanation.headline
+    assert "credential of the test traffic" in raised.value.explanation.headline
 
 
 @pytest.mark.parametrize(
