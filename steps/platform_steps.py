@@ -31,7 +31,7 @@ def every_part_is_running(context: BehaveContext, limit: Duration) -> None:
 def no_part_has_crashed(context: BehaveContext) -> None:
     """No container has run out of memory, exited with an error, or is unable to start."""
     pod_states = inspect_system(context.world, restarts.ContainerSnapshot, restarts.read_container_snapshot)
-    restarts.note_restarts_without_cause(pod_states)
+    restarts.note_restarts_of_unknown_cause(pod_states)
     expect(pod_states, restarts.have_not_failed(), "A container of the system has crashed or cannot start")
 
 

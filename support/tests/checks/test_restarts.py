@@ -65,7 +65,7 @@ def test_only_a_restart_without_a_recorded_cause_gets_a_note(monkeypatch: pytest
     never_restarted = replace(LIFE, restarts=0)
     crashed = replace(LIFE, last_termination=KILLED)
 
-    restarts.note_restarts_without_cause(lives(never_restarted, crashed, without_cause))
+    restarts.note_restarts_of_unknown_cause(lives(never_restarted, crashed, without_cause))
     (note,) = notes
     assert "redis of redis-1 has restarted" in note
 

@@ -111,7 +111,7 @@ def _parse_termination(state: Json) -> Termination | None:
     )
 
 
-def note_restarts_without_cause(snapshot: ContainerSnapshot) -> None:
+def note_restarts_of_unknown_cause(snapshot: ContainerSnapshot) -> None:
     """Add a note to the report for each restart whose cause the kubelet has garbage-collected.
 
     Such a restart does not fail the check, because it may have followed a node's reboot or an injected fault.
