@@ -364,7 +364,7 @@ def _parser() -> argparse.ArgumentParser:
         type=int,
         choices=(1, 3),
         default=3,
-        help="number of nodes, if holdfast creates the cluster (default: %(default)s)",
+        help="number of nodes of the cluster that holdfast creates or recreates (default: %(default)s)",
     )
     test.add_argument(
         "--jobs",

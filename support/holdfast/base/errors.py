@@ -30,7 +30,7 @@ class ExitCode(IntEnum):
     UNKNOWN_SYSTEM = 14
     NOT_ROOT = 15
     NO_DISK_SPACE = 16
-    IN_THE_WAY = 17  # another cluster or another run occupies what is needed
+    IN_THE_WAY = 17  # another cluster, another run or a user's workloads occupy what is needed
     UNSAFE_TARGET = 18
     NOTHING_RUN = 19
     BUILD_FAILED = 20  # a registry is unavailable or a build step failed

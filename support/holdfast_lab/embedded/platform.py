@@ -8,7 +8,7 @@ import subprocess
 import time
 from collections.abc import Sequence
 from concurrent.futures import ThreadPoolExecutor
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 from holdfast.base.english import counted
@@ -163,12 +163,13 @@ class EmbeddedProvider:
         record = self._read_record()
         if record.get("made_of") == self._cluster_digest(route):
             problem = f"The embedded cluster must be recreated to go from {record['nodes']} to {counted(nodes, 'node')}"
-            remedy = f"Keep it by passing `--nodes {record['nodes']}`, or delete it with `holdfast down`."
+            remedy = f"Keep the cluster by passing `--nodes {record['nodes']}`, or delete it with `holdfast down`."
         else:
             problem = "The embedded cluster must be recreated, because holdfast now uses other programs or settings"
             remedy = "Save what you need, delete the cluster with `holdfast down`, and repeat your command."
         remedy = f"Nothing was deleted. {remedy}"
 
+        network.up()  # an address conflict has its own remedy, and deleting the cluster would not help
         try:
             user_objects = read_user_objects(self._start_for_inspection())
         except (Refusal, CommandFailed, RuntimeError, subprocess.TimeoutExpired) as error:
@@ -185,10 +186,17 @@ class EmbeddedProvider:
     def _start_for_inspection(self) -> EmbeddedCluster:
         """Return the existing cluster with its API server ready. Its nodes are started if they are off."""
         cluster = self.cluster()
-        if not cluster.api_is_ready():
-            with self.steps.step("starting the existing cluster to check for your workloads", usually_s=15):
-                self._start_nodes(cluster.containers)
-                cluster.wait_for_api()
+        if cluster.api_is_ready():
+            return cluster
+        # The root folder that the cluster was created with may no longer be in the cache.
+        containers = replace(cluster.containers, root=images.node_root(self.folders, self.steps))
+        nodes_were_running = bool(containers.running())
+        started, last_write = time.time(), self._last_etcd_write()
+        with self.steps.step("starting the existing cluster to check for your workloads", usually_s=15):
+            self._start_nodes(containers)
+            cluster.wait_for_api()
+        if not nodes_were_running:
+            self._record_downtime(since=last_write, until=started)
         return cluster
 
     def _start_nodes(self, containers: NodeContainers) -> None:
@@ -238,11 +246,14 @@ class EmbeddedProvider:
             with self.steps.step("waiting for the first metrics", usually_s=25):
                 cluster.wait_for_metrics()
         if cluster_exists and not nodes_were_running:
-            # Record the downtime as a fault, so that the resulting container restarts do not count as crashes.
-            client = Cluster.connect(self.kubeconfig, None)
-            ensure_namespace(client)
-            fault_log.log_fault(client, "all machines", started - last_write, clock=lambda: last_write)
+            self._record_downtime(since=last_write, until=started)
         self._write_record(nodes, root, route, complete=True, add_ons=self._add_ons_digest())
+
+    def _record_downtime(self, since: float, until: float) -> None:
+        """Record a period in which all nodes were off as a fault, so that its restarts do not count as crashes."""
+        client = Cluster.connect(self.kubeconfig, None)
+        ensure_namespace(client)
+        fault_log.log_fault(client, "all machines", until - since, clock=lambda: since)
 
     def _last_etcd_write(self) -> float:
         """Return the Unix time of etcd's last write, or the current time if it has never run.

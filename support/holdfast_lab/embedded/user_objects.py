@@ -23,12 +23,11 @@ def read_user_objects(cluster: EmbeddedCluster) -> list[str]:
 
 
 def describe_user_objects(items: Sequence[Object]) -> list[str]:
-    """Describe the user's namespaces, their objects in `default`, and their workloads beside an example's."""
-    # Earlier releases did not label an example's workloads. A missing label means something only where others have it.
-    labelled_namespaces = set()
-    for item in items:
-        if item["kind"] in _LABELLED_KINDS and _is_from_example(item["metadata"]):
-            labelled_namespaces.add(item["metadata"]["namespace"])
+    """Describe what the user has created: namespaces, objects in `default`, and workloads beside an example's."""
+    examples = [item for item in items if _is_from_example(item["metadata"])]
+    example_namespaces = {item["metadata"]["name"] for item in examples if item["kind"] == "Namespace"}
+    # Early releases labelled only an example's namespace. In their clusters, a missing label proves nothing.
+    workloads_are_labelled = any(item["kind"] in _LABELLED_KINDS for item in examples)
 
     descriptions = []
     for item in items:
@@ -39,8 +38,8 @@ def describe_user_objects(items: Sequence[Object]) -> list[str]:
             if metadata["name"] not in _PLATFORM_NAMESPACES and not has_label("namespaces", metadata):
                 descriptions.append(f"the namespace {metadata['name']}")
             continue
-        is_beside_example = kind in _LABELLED_KINDS and metadata["namespace"] in labelled_namespaces
-        if metadata["namespace"] == "default" or is_beside_example:
+        is_beside_example = kind in _LABELLED_KINDS and metadata["namespace"] in example_namespaces
+        if metadata["namespace"] == "default" or (is_beside_example and workloads_are_labelled):
             descriptions.append(f"the {kind} {metadata['namespace']}/{metadata['name']}")
     return descriptions
 

@@ -29,8 +29,6 @@ HOLDFASTS_OWN = [
     item("Namespace", "shop-restore", labels={RESTORE_LABEL: "shop"}),
     item("Deployment", "django", "shop", {LABEL: "shop"}),
     item("Job", "migrate", "shop"),
-    item("Namespace", "from-old-release", labels={LABEL: "notes"}),
-    item("Deployment", "notes", "from-old-release"),
 ]
 
 
@@ -40,10 +38,23 @@ HOLDFASTS_OWN = [
         (item("Namespace", "team", labels={"holdfast.dev/faults": "allowed"}), "the namespace team"),
         (item("PersistentVolumeClaim", "data", "default"), "the PersistentVolumeClaim default/data"),
         (item("StatefulSet", "search", "shop"), "the StatefulSet shop/search"),
+        (item("Deployment", "viewer", "shop-restore"), "the Deployment shop-restore/viewer"),
     ],
 )
 def test_only_the_users_objects_are_named(users_object, description):
     assert describe_user_objects([*HOLDFASTS_OWN, users_object]) == [description]
+
+
+def test_the_unlabelled_workloads_of_an_early_release_are_not_the_users():
+    items = [item("Namespace", "shop", labels={LABEL: "shop"}), item("Deployment", "django", "shop")]
+    assert describe_user_objects(items) == []
+
+
+@pytest.fixture(autouse=True)
+def _host_untouched(monkeypatch):
+    monkeypatch.setattr("holdfast_lab.embedded.platform.network", MagicMock())
+    monkeypatch.setattr("holdfast_lab.embedded.platform.images", MagicMock())
+    monkeypatch.setattr("holdfast_lab.embedded.nodes.NodeContainers.running", lambda _: [])
 
 
 def provider_with(folder, items, digest="outdated"):
@@ -52,6 +63,8 @@ def provider_with(folder, items, digest="outdated"):
     provider.folders.cluster_file.write_text(json.dumps({"nodes": 3, "made_of": digest, "complete": True}))
     provider._cluster_digest = lambda _: "current"
     provider.cluster, provider._remove, provider._start_nodes = MagicMock(), MagicMock(), MagicMock()
+    provider._record_downtime = MagicMock()
+    provider.cluster().containers = provider._containers()
     provider.cluster().kubectl.return_value = json.dumps({"items": items})
     return provider
 
@@ -71,6 +84,7 @@ def test_a_cluster_with_only_examples_is_recreated(tmp_path, is_running):
     provider.cluster().api_is_ready.return_value = is_running
     provider._clear_if_outdated(3, MagicMock())
     assert provider._start_nodes.called != is_running
+    assert provider._record_downtime.called != is_running
     provider._remove.assert_called_once()
 
 
@@ -83,7 +97,7 @@ def test_a_cluster_that_cannot_be_read_stays(tmp_path):
 
 
 @pytest.mark.parametrize(("requested", "existing", "expected"), [(None, 1, 1), (None, 0, 3), (3, 1, 3)])
-def test_a_run_that_names_no_size_keeps_the_clusters(monkeypatch, requested, existing, expected):
+def test_a_request_without_a_node_count_keeps_the_size_of_the_cluster(monkeypatch, requested, existing, expected):
     monkeypatch.setattr(hooks, "bring_up", MagicMock())
     monkeypatch.setattr(hooks, "reservation", MagicMock())
     platform = MagicMock()
