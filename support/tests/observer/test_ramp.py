@@ -121,3 +121,14 @@ def test_the_pause_of_a_low_rate_is_not_mistaken_for_a_hanging_target():
     assert not traffic_guard._seconds_without_response(
         [Attempt(PAGE, 0, 0, 0, 0.1, "ok"), Attempt(PAGE, 1, 5, 5, 99, "open")]
     )
+
+
+def test_a_rate_change_just_as_an_attempt_starts_does_not_look_like_a_late_observer():
+    def slow_after_fault(now):
+        return (0.01 if now < FAULT else 2.0), OK
+
+    attempts = simulate(slow_after_fault, 15, spares="always").attempts()
+    slowed = next(attempt for attempt in attempts if attempt.slot)
+    for steps in range(6):  # a turn of the simulated event loop takes 10 microseconds
+        journal = simulate(slow_after_fault, 15, spares="always", keep_rate=slowed.start - steps * 5e-6)
+        assert measure_unobserved_time(journal.attempts(), 1 / 50).unplanned == pytest.approx(1 / 50, abs=0.001)

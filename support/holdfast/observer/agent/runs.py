@@ -264,7 +264,7 @@ class AgentRun:
         while streak < _RECOVERY_STREAK and (streak or now() < deadline) and self.running and not self._stop.is_set():
             await asyncio.sleep(_AFTER_GOOD_S if streak else _AFTER_BAD_S)
             begun = now()
-            served = await self._attempt(probe, next(self._sequences[probe.name]), begun, extra=False)
+            served = await self._start_attempt(probe, begun, extra=False)
             streak = streak + 1 if served and self._brake.is_in_time(probe.name, now() - begun) else 0
         return streak == _RECOVERY_STREAK
 
@@ -324,31 +324,31 @@ class AgentRun:
 
         `planned` is the time for which it was scheduled. `extra` marks an optional request beyond the planned rate.
         """
-        task = asyncio.create_task(self._attempt(probe, next(self._sequences[probe.name]), planned, extra=extra))
+        # The caller schedules the next attempt at the present rate, which may change before the task begins. If the
+        # journal had the later rate, a planned pause would look as if the observer had been late.
+        pacing = self._pacing_fields(probe, extra=extra)
+        seq = next(self._sequences[probe.name])
+        task = asyncio.create_task(self._attempt(probe, seq, planned, pacing, extra=extra))
         self._attempts.add(task)
         task.add_done_callback(self._attempts.discard)
         return task
 
-    async def _attempt(self, probe: Probe, seq: int, planned: float, *, extra: bool) -> bool:
+    async def _attempt(self, probe: Probe, seq: int, planned: float, pacing: dict[str, Any], *, extra: bool) -> bool:
         """Send the probe's request number `seq`, log its outcome, and return whether it succeeded.
 
         The outcome is also used to adjust the request rate. `planned` is the time for which the request was scheduled.
-        `extra` marks an optional request beyond the planned rate.
+        `pacing` is logged with it. `extra` marks an optional request beyond the planned rate.
         """
         slots = 1
         if self._budget and self._filler and not extra:
             slots = self._budget.take_slot(planned, self._attempts_left)
             if not slots:
-                return await self._fill_slot(self._filler, self._budget, probe.name, seq, planned)
+                return await self._fill_slot(self._filler, self._budget, probe.name, seq, planned, pacing)
         self._attempts_left -= 1
         if self._attempts_left < 0:
             self.stop()
             return False
         identity = {"probe": probe.name, "seq": seq}
-        if extra:
-            pacing: dict[str, Any] = {"extra": "dense" if self._pace.dense else "hurried"}
-        else:
-            pacing = self._slowdown_fields(probe)
         if slots > 1:
             pacing["weight"] = slots * pacing.get("weight", 1.0)
         self._journal.write("intent", **identity, planned=planned, start=now(), **pacing, **probe.intent(seq))
@@ -393,13 +393,15 @@ class AgentRun:
                 self._journal.write("braked", at=now(), probe=probe.name, error=line["error"], **counts)
         return served
 
-    async def _fill_slot(self, filler: Probe, budget: WriteBudget, name: str, seq: int, planned: float) -> bool:
+    async def _fill_slot(
+        self, filler: Probe, budget: WriteBudget, name: str, seq: int, planned: float, pacing: Mapping[str, Any]
+    ) -> bool:
         """Request a page in place of a journey of the named probe, and return whether that succeeded.
 
         It is logged as a dense attempt, which shows an outage but stays out of error rates and latencies.
         """
         identity = {"probe": name, "seq": seq}
-        slot = 1 / self._rates()[name] if self._pace.steady_factor < 1 else 0.0
+        slot = pacing.get("slot", 0.0)
         self._journal.write("intent", **identity, planned=planned, start=now(), extra="dense", filler=True, slot=slot)
         result = await filler.attempt(seq)
         served = result.outcome == "ok"
@@ -416,12 +418,14 @@ class AgentRun:
         for seq in numbers:
             self._journal.write("set_aside", probe=probe, seq=seq)
 
-    def _slowdown_fields(self, probe: Probe) -> dict[str, Any]:
-        """Return the fields to log with a request that is sent at a reduced rate, or `{}` at the full rate.
+    def _pacing_fields(self, probe: Probe, *, extra: bool) -> dict[str, Any]:
+        """Return the fields to log with an extra request, or with one that is sent at a reduced rate. Otherwise `{}`.
 
         `slot` is the interval between requests in seconds. `weight` corrects statistics for a temporary slowdown: at a
         third of the usual rate, each request counts three times.
         """
+        if extra:
+            return {"extra": "dense" if self._pace.dense else "hurried"}
         if (steady := self._pace.steady_factor) == 1:
             return {}
         slot = 1 / (self._planned_rates[probe.name] * steady)
