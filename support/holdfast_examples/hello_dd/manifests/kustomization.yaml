@@ -29,3 +29,8 @@ patches:
       - op: replace
         path: /spec/template/spec/containers/0/resources/requests/cpu
         value: 60m
+  - target: {kind: Deployment, name: api-gateway}   # in a rush, it must answer its liveness probe even on a busy node
+    patch: |-
+      - op: replace
+        path: /spec/template/spec/containers/0/resources/requests/cpu
+        value: 100m

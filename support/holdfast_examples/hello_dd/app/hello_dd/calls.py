@@ -25,6 +25,7 @@ DISPLAY_NAMES = {"inventory": "stock service", "pricing": "price service"}  # th
 OUTCOMES = ("ok", "refused", "error", "timeout", "breaker_open")
 ATTEMPTS = Counter("downstream_requests_total", "Attempts to call a service", ["dependency", "outcome"])
 BREAKER = Gauge("circuit_breaker_state", "0 closed, 1 open, 2 half-open", ["dependency"])
+TRACER = trace.get_tracer("service")
 STATES = {"closed": 0, "open": 1, "half-open": 2}
 RETRY_DELAY_S = (0.05, 0.15)  # the range of the random delay before a retry, so that callers do not all retry at once
 KEEPALIVE_S = 4  # how long an idle connection may be reused; the services close theirs after 5 s
@@ -163,9 +164,7 @@ class Dependency:
 
     async def _send(self, call: _Call, timeout_s: float) -> tuple[int, bytes]:
         """Send one HTTP request in its own span, and return the response's status and body."""
-        with trace.get_tracer("service").start_as_current_span(
-            f"{call.method} {call.route}", kind=trace.SpanKind.CLIENT
-        ):
+        with TRACER.start_as_current_span(f"{call.method} {call.route}", kind=trace.SpanKind.CLIENT):
             headers = {"content-type": "application/json", **await self._context_headers(), **call.headers}
             if self.name == "pricing" and sabotaged("blocking-client"):
                 return defects.blocking_request(call.method, self._url + call.path, call.body, headers, timeout_s)

@@ -8,7 +8,6 @@ from decimal import Decimal
 from itertools import count
 from typing import Any
 
-import httpx
 from aiohttp import ClientConnectionError
 from prometheus_client import Counter
 from pydantic_core import from_json
@@ -96,6 +95,8 @@ def blocking_request(
     method: str, url: str, body: str | None, headers: dict[str, str], timeout_s: float
 ) -> tuple[int, bytes]:
     """Send an HTTP request that blocks the event loop, and return the response's status and body."""
+    import httpx  # only this defect needs it, and it would slow down every start
+
     try:
         response = httpx.request(method, url, content=body, headers=headers, timeout=timeout_s)
     except httpx.TimeoutException as error:

@@ -14,6 +14,7 @@ from starlette.routing import Route
 
 from hello_dd import defects
 from hello_dd.calls import Dependency
+from hello_dd.gateway.shared_lookups import SharedLookups
 from hello_dd.models import ApiModel, Price, Prices, Product, ProductIds, Products
 from hello_dd.web import product_id
 
@@ -28,6 +29,7 @@ class Pages:
 
     def __init__(self, inventory: Dependency, pricing: Dependency, call_timeout_s: float) -> None:
         self._inventory, self._pricing, self._timeout_s = inventory, pricing, TIMEOUT_FACTOR * call_timeout_s
+        self._lookups = SharedLookups(self._look_up)
 
     def routes(self) -> list[Route]:
         """Return the routes of the product endpoints."""
@@ -45,17 +47,22 @@ class Pages:
             return JSONResponse(await defects.cached_page(requested_id, self._load_page))
         return JSONResponse(await self._load_page(requested_id))
 
-    async def _load_page(self, requested_id: str) -> JsonObject:
-        """Fetch a product's stock and price concurrently. If one of them fails, mark the page as degraded."""
-        deadline, queried_id = time.monotonic() + self._timeout_s, requested_id
-        if sabotaged("one-in-eight-wrong"):
-            queried_id = defects.sometimes_wrong_id(requested_id)
-        stock, price = await _gather_results(
+    async def _look_up(self, queried_id: str) -> tuple[Product | ServiceError, Price | ServiceError]:
+        """Fetch a product's stock and price concurrently."""
+        deadline = time.monotonic() + self._timeout_s
+        return await _gather_results(
             self._inventory.call(
                 Product, "GET", "/api/v1/products/{product_id}", until=deadline, product_id=queried_id
             ),
             self._pricing.call(Price, "GET", "/api/v1/prices/{product_id}", until=deadline, product_id=queried_id),
         )
+
+    async def _load_page(self, requested_id: str) -> JsonObject:
+        """Return a product's page. If its stock or its price is unavailable, mark the page as degraded."""
+        queried_id = requested_id
+        if sabotaged("one-in-eight-wrong"):
+            queried_id = defects.sometimes_wrong_id(requested_id)
+        stock, price = await self._lookups.find(queried_id)
         if isinstance(stock, ServiceError) and stock.code == "product_not_found":
             raise ServiceError(404, stock.code, f"There is no product {requested_id}.", productId=requested_id)
         if sabotaged("invented-goods"):
