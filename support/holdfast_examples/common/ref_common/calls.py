@@ -1,10 +1,14 @@
 """Calls to other services."""
 
-from typing import Any
+from __future__ import annotations
 
-import httpx
+from typing import TYPE_CHECKING, Any
+
 from opentelemetry import propagate
 from ref_common import request
+
+if TYPE_CHECKING:
+    import httpx
 
 
 def headers() -> dict[str, str]:
@@ -20,6 +24,7 @@ def client(base_url: str, timeout_s: float, **options: Any) -> httpx.AsyncClient
 
     It ignores proxy variables in the environment, and never retries. `options` are passed to httpx.
     """
+    import httpx  # several services use another client, and start sooner without this one
 
     async def add_context_headers(outgoing: httpx.Request) -> None:
         outgoing.headers.update(headers())

@@ -33,6 +33,7 @@ REQUEST_DURATION = Histogram(
 UNUSED_SETTINGS = Gauge("settings_unread", "Settings that nobody reads")
 SABOTAGE = Gauge("sabotage_active", "Deliberate defects that are switched on", ["word"])
 Gauge("process_threads", "Threads, also those of libraries").set_function(lambda: len(os.listdir("/proc/self/task")))
+TRACER = trace.get_tracer("service")  # a proxy for the tracer that `traces.start` sets up
 BUILTIN_PATHS = ("/livez", "/readyz", "/metrics")
 EXTRA_JSON_FIELD = b'"x-more":{"nobody":"asked"},'  # EXTRA_FIELDS inserts this at the start of every JSON response
 SHUTDOWN_GRACE_S = 5  # for requests in flight at shutdown; even with `drain_s`, well within the 15 s grace period
@@ -98,7 +99,7 @@ class Service:
         ids = request.begin_request(headers.get)
         sender = _ResponseSender(self, send, ids.headers() | {"x-served-by": self.settings.pod_name})
         parent_context = propagate.extract(dict(headers))
-        with trace.get_tracer("service").start_as_current_span(method, parent_context, trace.SpanKind.SERVER) as span:
+        with TRACER.start_as_current_span(method, parent_context, trace.SpanKind.SERVER) as span:
             for name, length in ids.replaced:
                 log.event("header_replaced", "a number was not acceptable", logging.WARNING, header=name, length=length)
             try:

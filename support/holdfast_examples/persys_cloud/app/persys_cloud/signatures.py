@@ -11,13 +11,14 @@ import time
 from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import Any
+from urllib.parse import urlsplit
 
-import httpx
 from prometheus_client import Counter
 from ref_common import log
 from ref_common.errors import ServiceError
 from starlette.requests import Request
 
+from persys_cloud.client import Client, Reply
 from persys_cloud.settings import Signing
 from persys_cloud.web import request_target
 
@@ -71,19 +72,17 @@ class MessageSigner:
         self._key = base64.b64decode(settings.agent_secret.get_secret_value())
         self._started = time.time()  # older messages are rejected, because their nonces have been forgotten
 
-    async def send(
-        self, client: httpx.AsyncClient, recipient: str, method: str, url: str, payload: Any = None
-    ) -> httpx.Response:
-        """Sign a JSON request for a recipient and send it. Errors from httpx are not caught."""
+    async def send(self, client: Client, recipient: str, method: str, url: str, payload: Any = None) -> Reply:
+        """Sign a JSON request for a recipient and send it. Raise `CallFailed` if there is no response."""
         body = b"" if payload is None else json.dumps(payload).encode()
-        message = client.build_request(method, url, content=body, headers={"content-type": "application/json"})
+        target = urlsplit(url)._replace(scheme="", netloc="").geturl()
         stamp = SignatureHeaders(
             self._settings.pod_name, str(int(time.time() * 1000)), secrets.token_hex(16)
         )  # 32 digits
-        signed = compute_signature(self._key, method, message.url.raw_path.decode(), recipient, stamp, body)
-        headers = vars(stamp) | {"signature": signed}
-        message.headers.update({f"x-persys-{name}": value for name, value in headers.items()})
-        return await client.send(message)
+        signed = compute_signature(self._key, method, target, recipient, stamp, body)
+        fields = vars(stamp) | {"signature": signed}
+        headers = {f"x-persys-{name}": value for name, value in fields.items()}
+        return await client.request(method, url, body, headers | {"content-type": "application/json"})
 
     def check(self, request: Request, body: bytes, other_routes: Iterable[tuple[str, str]] = ()) -> SignatureHeaders:
         """Verify a request's signature and age, and return its signature headers.

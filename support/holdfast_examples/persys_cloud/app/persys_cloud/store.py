@@ -8,12 +8,11 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from typing import Any
 
-import httpx
-from ref_common import calls, log
+from ref_common import log
 from ref_common.errors import ServiceError
 
+from persys_cloud.client import CallFailed, Client
 from persys_cloud.settings import Cloud
-from persys_cloud.web import KeepAliveTransport
 
 ABSENT = 0  # the revision of a key that is not there
 
@@ -57,9 +56,7 @@ class Store:
     """An etcd client. Methods raise `Away` if the database does not respond."""
 
     def __init__(self, settings: Cloud) -> None:
-        self._client = calls.client(
-            f"http://{settings.etcd_endpoints}/v3", settings.store_timeout_s, transport=KeepAliveTransport()
-        )
+        self._client, self._url = Client(settings.store_timeout_s), f"http://{settings.etcd_endpoints}/v3"
         self.mode = "starting"  # until the first response; then "normal" or "degraded"
         self.since = time.time()  # when the mode last changed
 
@@ -124,13 +121,13 @@ class Store:
         `writes` marks a mutating request.
         """
         try:
-            response = (await self._client.post(path, json=body)).raise_for_status()
-        except httpx.HTTPError as error:
+            response = await self._client.request("POST", self._url + path, json.dumps(body).encode())
+            response.require_success()
+        except CallFailed as error:
             self._set_mode("starting" if self.mode == "starting" else "degraded")
-            unsent = isinstance(error, httpx.ConnectError | httpx.ConnectTimeout | httpx.PoolTimeout)
-            raise Away(uncertain=writes and not unsent) from error
+            raise Away(uncertain=writes and error.maybe_delivered) from error
         self._set_mode("normal")
-        return json.JSONDecoder().raw_decode(response.text)[0]  # only the first object, if it is a stream
+        return json.JSONDecoder().raw_decode(response.body.decode())[0]  # only the first object, if it is a stream
 
     def _set_mode(self, mode: str) -> None:
         """Set the connection's mode ("starting", "normal" or "degraded"), and log it if it has changed."""

@@ -10,7 +10,7 @@ from typing import Any
 from prometheus_client import Counter
 from ref_common import log
 from starlette.requests import Request
-from uvicorn.protocols.http.h11_impl import H11Protocol
+from uvicorn.protocols.http.httptools_impl import HttpToolsProtocol
 
 from persys_cloud.settings import ClientCertificate
 
@@ -43,7 +43,7 @@ class _LoggingSSLObject(ssl.SSLObject):
             raise
 
 
-class _PeerNameProtocol(H11Protocol):
+class _PeerNameProtocol(HttpToolsProtocol):
     """An HTTP protocol that adds the client certificate's common name to each request's state."""
 
     def connection_made(self, transport: asyncio.Transport) -> None:  # type: ignore[override]

@@ -3,9 +3,9 @@
 import logging
 import time
 from datetime import UTC, datetime
+from http import HTTPStatus
 
-import httpx
-from ref_common import calls, log
+from ref_common import log
 from ref_common.background import run_periodically
 from ref_common.pages import application
 from ref_common.sabotage import sabotaged
@@ -13,9 +13,9 @@ from ref_common.web import Service
 
 from persys_cloud.agent.api import AgentApi
 from persys_cloud.agent.engine import Engine
+from persys_cloud.client import Client
 from persys_cloud.settings import Agent
 from persys_cloud.signatures import SCHEDULERS, MessageSigner
-from persys_cloud.web import KeepAliveTransport
 
 _HEARTBEAT_TIMEOUT_S = 1.0  # short, because the next heartbeat may reach another scheduler
 _POLL_S = 0.5  # between checks whether a heartbeat is due; after a failure, one is due immediately
@@ -26,7 +26,7 @@ class Membership:
 
     def __init__(self, settings: Agent, engine: Engine, signer: MessageSigner) -> None:
         self._settings, self._engine, self._signer = settings, engine, signer
-        self._client = calls.client(settings.central_url, _HEARTBEAT_TIMEOUT_S, transport=KeepAliveTransport())
+        self._client = Client(_HEARTBEAT_TIMEOUT_S)
         self._registered = self._ever_registered = False
         self._next_heartbeat_at = 0.0  # on the monotonic clock
 
@@ -51,12 +51,13 @@ class Membership:
         path, details = (
             ("/nodes/heartbeat", {}) if self._registered else ("/nodes/register", self._registration_fields())
         )
-        response = await self._signer.send(self._client, SCHEDULERS, "POST", path, message | details)
-        if response.status_code == httpx.codes.NOT_FOUND:
+        url = self._settings.central_url + path
+        response = await self._signer.send(self._client, SCHEDULERS, "POST", url, message | details)
+        if response.status == HTTPStatus.NOT_FOUND:
             log.event("node_forgotten", "the schedulers do not know this server any more", logging.WARNING)
             self._registered = False
             return
-        interval_s = response.raise_for_status().json()["heartbeatIntervalSeconds"]
+        interval_s = response.json()["heartbeatIntervalSeconds"]
         self._registered = self._ever_registered = True
         self._next_heartbeat_at = started + interval_s - _POLL_S
 

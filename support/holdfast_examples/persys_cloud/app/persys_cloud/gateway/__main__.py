@@ -74,7 +74,7 @@ class SchedulerProxy:
         response_headers = {
             name: response.headers[name] for name in ("content-type", "x-instance") if name in response.headers
         }
-        return Response(response.content, response.status_code, response_headers)
+        return Response(response.body, response.status, response_headers)
 
 
 def main() -> None:

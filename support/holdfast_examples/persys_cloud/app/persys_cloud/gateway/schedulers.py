@@ -13,16 +13,15 @@ import dns.asyncquery
 import dns.exception
 import dns.message
 import dns.rcode
-import httpx
 from dns.rdatatype import SRV, A
 from prometheus_client import Counter, Gauge
-from ref_common import calls, log
+from ref_common import log
 from ref_common.errors import ServiceError
 from ref_common.sabotage import sabotaged
 
 from persys_cloud import tls
+from persys_cloud.client import CallFailed, Client, Reply
 from persys_cloud.settings import Gateway
-from persys_cloud.web import KeepAliveTransport
 
 SCHEDULERS_IN_USE = Gauge("api_gateway_schedulers", "Schedulers in use", ["source"])
 ATTEMPTS = Counter("api_gateway_scheduler_attempts_total", "Calls to schedulers", ["outcome"])
@@ -52,7 +51,7 @@ class SchedulerPool:
 
     def __init__(self, settings: Gateway) -> None:
         self._settings, self._tls = settings, tls.client_context(settings.certificates, settings.prow_tls_verify)
-        self._client = calls.client("", settings.prow_deadline_s, transport=KeepAliveTransport(self._tls))
+        self._client = Client(settings.prow_deadline_s, self._tls, settings.prow_tls_server_name)
         self._configured = [Scheduler(settings.prow_scheduler_addr)] if settings.prow_scheduler_addr else []
         self._discovered: dict[str, Scheduler] = {}
         self._pinned: list[Scheduler] = []  # for the sabotage first-address-only
@@ -161,9 +160,7 @@ class SchedulerPool:
         first = turn % max(1, len(known))
         return [*sorted(known[first:] + known[:first], key=lambda scheduler: not scheduler.healthy), *self._configured]
 
-    async def send_with_failover(
-        self, method: str, target: str, body: bytes, headers: Mapping[str, str]
-    ) -> httpx.Response:
+    async def send_with_failover(self, method: str, target: str, body: bytes, headers: Mapping[str, str]) -> Reply:
         """Try the schedulers in turn, and return the first response.
 
         Raise `ServiceError` if there is none: 504 if a scheduler may have received the request, and 503 otherwise.
@@ -178,30 +175,23 @@ class SchedulerPool:
             if not scheduler.banned_until <= time.monotonic() < deadline:
                 continue
             timeout_s = min(deadline - time.monotonic(), _ATTEMPT_SHARE * self._settings.prow_deadline_s)
+            url = f"https://{scheduler.address}{target}"
             try:
-                response = await self._send_to(scheduler, timeout_s, method, target, content=body, headers=headers)
-            except (httpx.TransportError, OSError) as error:
-                maybe_delivered = maybe_delivered or not isinstance(error, httpx.ConnectError | httpx.ConnectTimeout)
-                scheduler.last_error = type(error).__name__
+                response = await self._client.request(
+                    method, url, body, headers, timeout_s=timeout_s, connect_s=_CONNECT_S
+                )
+            except CallFailed as error:
+                maybe_delivered = maybe_delivered or error.maybe_delivered
+                scheduler.last_error = str(error)
                 scheduler.cooling_until = time.monotonic() + self._settings.cooldown_s
                 ATTEMPTS.labels("failed").inc()
                 continue
             ATTEMPTS.labels("answered").inc()
-            if response.is_client_error and sabotaged("refusal-marks-unhealthy"):
+            if 400 <= response.status < 500 and sabotaged("refusal-marks-unhealthy"):
                 scheduler.banned_until = time.monotonic() + _BANNED_S
-            if maybe_delivered and response.is_server_error:  # an earlier scheduler may still have executed it
+            if maybe_delivered and response.status >= 500:  # an earlier scheduler may still have executed it
                 break
             return response
         if maybe_delivered:
             raise ServiceError(504, "scheduler_timeout", "Nobody knows yet whether this was done. Please try again.")
         raise ServiceError(503, "scheduler_unavailable", "No scheduler can be reached. Please try again.")
-
-    async def _send_to(
-        self, scheduler: Scheduler, timeout_s: float, method: str, target: str, **options: Any
-    ) -> httpx.Response:
-        """Send a request to one scheduler, and verify its certificate against the schedulers' shared host name."""
-        timeout = httpx.Timeout(timeout_s, connect=min(timeout_s, _CONNECT_S))
-        extensions = {"sni_hostname": self._settings.prow_tls_server_name}
-        return await self._client.request(
-            method, f"https://{scheduler.address}{target}", timeout=timeout, extensions=extensions, **options
-        )

@@ -5,21 +5,21 @@ import logging
 import secrets
 import time
 from datetime import UTC, datetime
+from http import HTTPStatus
 from typing import Any
 from urllib.parse import urlencode
 
-import httpx
 import jwt
-from ref_common import calls, log
+from ref_common import log
 from ref_common.errors import ServiceError
 from ref_common.sabotage import sabotaged
 from starlette.requests import Request
 from starlette.responses import JSONResponse, Response
 
+from persys_cloud.client import CallFailed, Client
 from persys_cloud.settings import Gateway
 from persys_cloud.signatures import REFUSED
 from persys_cloud.store import Store
-from persys_cloud.web import KeepAliveTransport
 
 ISSUER = "persys-gateway"
 _STATES, _TOKENS = "/gateway/oauth-states/", "/gateway/github-tokens/"
@@ -49,12 +49,7 @@ class SignIn:
 
     def __init__(self, settings: Gateway, store: Store) -> None:
         self._settings, self._store, self._key = settings, store, settings.jwt_key.get_secret_value()
-        self._github = calls.client(
-            settings.github_url,
-            _GITHUB_TIMEOUT_S,
-            transport=KeepAliveTransport(),
-            headers={"accept": "application/json"},
-        )
+        self._github = Client(_GITHUB_TIMEOUT_S)
         self._verify_callers = not sabotaged("trust-anyone")
 
     async def begin(self, _request: Request) -> Response:
@@ -85,12 +80,12 @@ class SignIn:
             "client_secret": settings.github_client_secret.get_secret_value(),
         }
         code = {"code": request.query_params.get("code", "")}
-        token = (await self._call_github("POST", "/login/oauth/access_token", data=credentials | code)).get(
-            "access_token"
-        )
+        form, form_header = urlencode(credentials | code), {"content-type": "application/x-www-form-urlencoded"}
+        grant = await self._call_github("POST", "/login/oauth/access_token", form_header, form.encode())
+        token = grant.get("access_token")
         if not token:
             raise _record_auth_failure("bad_code")
-        github_user = await self._call_github("GET", "/user", headers={"authorization": f"Bearer {token}"})
+        github_user = await self._call_github("GET", "/user", {"authorization": f"Bearer {token}"})
         user = {name: github_user[name] for name in ("id", "login", "name")}
         expires_at = int(time.time()) + settings.token_ttl_s
         await self._store.write({_TOKENS + user["login"]: token}, lease=await self._store.lease(settings.token_ttl_s))
@@ -113,20 +108,21 @@ class SignIn:
         token = await self._store.get(_TOKENS + login) if login else None
         if not token:
             raise _record_auth_failure("bad_token")
-        repos = await self._call_github("GET", "/user/repos", headers={"authorization": f"Bearer {token.value}"})
+        repos = await self._call_github("GET", "/user/repos", {"authorization": f"Bearer {token.value}"})
         summaries = [
             {"name": repo["name"], "full_name": repo["full_name"], "private": repo["private"]} for repo in repos
         ]
         return JSONResponse({"repos": summaries})
 
-    async def _call_github(self, method: str, path: str, **request_options: Any) -> Any:
+    async def _call_github(self, method: str, path: str, headers: dict[str, str], body: bytes = b"") -> Any:
         """Call GitHub and return its JSON response. Raise `ServiceError` if the call fails or the token is rejected."""
         try:
-            response = await self._github.request(method, path, **request_options)
-            if response.status_code == httpx.codes.UNAUTHORIZED:  # the user has revoked the access
+            url = self._settings.github_url + path
+            response = await self._github.request(method, url, body, headers | {"accept": "application/json"})
+            if response.status == HTTPStatus.UNAUTHORIZED:  # the user has revoked the access
                 raise _record_auth_failure("bad_token")
-            return response.raise_for_status().json()
-        except (httpx.HTTPError, ValueError):
+            return response.json()
+        except (CallFailed, ValueError):
             raise ServiceError(
                 502, "github_unreachable", "The sign-in service does not answer. Please try again."
             ) from None

@@ -5,14 +5,13 @@ from collections import defaultdict
 from dataclasses import dataclass, field
 from typing import Any
 
-import httpx
-from ref_common import calls, log
+from ref_common import log
 
+from persys_cloud.client import CallFailed, Client
 from persys_cloud.orders import COMPOSE, CONTAINER, REPOSITORY, Command
 from persys_cloud.scheduler.records import Node, Workload
 from persys_cloud.settings import Scheduler
 from persys_cloud.signatures import MessageSigner
-from persys_cloud.web import KeepAliveTransport
 
 _RUN_PATHS = {CONTAINER: "/docker/run", COMPOSE: "/compose/run", REPOSITORY: "/compose/clone"}
 _FORWARDED_FIELDS = {
@@ -68,7 +67,7 @@ class AgentClient:
     """A client for the agents. Failures do not raise, because the next reconciliation round retries anyway."""
 
     def __init__(self, settings: Scheduler, signer: MessageSigner) -> None:
-        self._client, self._signer = calls.client("", settings.agent_timeout_s, transport=KeepAliveTransport()), signer
+        self._client, self._signer = Client(settings.agent_timeout_s), signer
 
     async def list_workloads(self, node: Node) -> dict[str, WorkloadReport] | None:
         """Return an agent's report on each workload by id, or None if the request fails."""
@@ -115,6 +114,6 @@ class AgentClient:
         """Send a signed request to an agent, and return its JSON response, or None on any error."""
         try:
             url = f"http://{node.ip_address}:{node.agent_port}{target}"
-            return (await self._signer.send(self._client, node.node_id, method, url, body)).raise_for_status().json()
-        except (httpx.HTTPError, httpx.InvalidURL, ValueError):
+            return (await self._signer.send(self._client, node.node_id, method, url, body)).json()
+        except (CallFailed, ValueError):
             return None
