@@ -7,7 +7,7 @@ from dataclasses import replace
 import pytest
 
 from holdfast.report.outages import describe_outage, format_outage_duration
-from holdfast.scenario.judging.outages import unreported_outages
+from holdfast.scenario.judging.outages import longest_gaps, unreported_outages
 from holdfast.scenario.traffic import Traffic
 from holdfast.verdicts.attempts import Attempt
 from support.tests.controls.customers import FAULT, attempts, ended
@@ -59,3 +59,12 @@ def test_only_one_outage_of_a_probe_is_not_over(limit: float | None) -> None:
     traffic = traffic_with({"looks": [(30, 40), (118, 120)]})
     traffic.promised_gap = limit
     assert sum(outage.most is None for outage in unreported_outages(traffic)) == 1
+
+
+def test_the_warm_up_for_a_second_fault_does_not_change_the_outage_of_the_first() -> None:
+    traffic = traffic_with({"looks": [(FAULT + 5, FAULT + 5.5)]})
+    traffic.run.journal.warm_up_ended_at = FAULT + 5.5
+    gap = longest_gaps(traffic, FAULT)["looks"]
+    assert (gap.lower, gap.upper) == pytest.approx((0.35, 0.65))
+    (outage,) = unreported_outages(traffic)
+    assert format_outage_duration(outage) == "0.35 to 0.65 s"

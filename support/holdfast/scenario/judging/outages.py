@@ -262,7 +262,8 @@ def _final_attempts(traffic: Traffic, probe: str, since: float) -> list[Attempt]
     as_client_sees, with_final_outcome = traffic.as_client_sees, traffic.with_final_outcome
     attempts = []
     for recorded in journal.attempts(probe):
-        if recorded.start >= journal.warm_up_ended_at:
+        # The warm-up for a second fault ends after the failures of the first, which still belong to the outage.
+        if recorded.start >= journal.warm_up_ended_at or recorded.end >= since:
             attempt = as_client_sees(recorded)
             attempts.append(with_final_outcome(attempt) if attempt.end > since else attempt)
     return attempts

@@ -116,7 +116,8 @@ def _takeovers(traffic: Traffic, attempts: Sequence[Attempt]) -> list[TimelineEv
 
 def _without_long_baseline(traffic: Traffic, attempts: Sequence[Attempt], fault_at: float) -> list[Attempt]:
     """Leave out the warm-up, and the successes long before both the fault and the first failure."""
-    measured = [attempt for attempt in attempts if attempt.start >= traffic.run.journal.warm_up_ended_at]
+    measured_from = min(traffic.run.journal.warm_up_ended_at, fault_at)  # a second fault has a later warm-up
+    measured = [attempt for attempt in attempts if attempt.start >= measured_from]
     first_failure_at = next(
         (attempt.planned for attempt in measured if not traffic.with_final_outcome(attempt).ok), inf
     )
