@@ -49,7 +49,7 @@ spec:
           readinessProbe: {httpGet: {path: /health, port: client}, periodSeconds: 1, timeoutSeconds: 2, failureThreshold: 5}
           livenessProbe: {httpGet: {path: /health, port: client}, periodSeconds: 5, timeoutSeconds: 2, failureThreshold: 6}
           resources:
-            requests: {cpu: 50m, memory: 64Mi}   # uses 40m when idle
+            requests: {cpu: 100m, memory: 64Mi}   # uses 40m when idle, and every request of a customer waits for it
             limits: {memory: 384Mi}
           volumeMounts: [{name: data, mountPath: /var/lib/etcd}]
   volumeClaimTemplates:

@@ -24,4 +24,4 @@ patches:
     patch: |-
       - op: replace
         path: /spec/template/spec/containers/0/resources/requests/cpu
-        value: 80m
+        value: 120m

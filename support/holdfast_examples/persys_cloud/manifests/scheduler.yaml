@@ -17,6 +17,7 @@ metadata:
   labels: {app: prow-scheduler, runs: service}
 spec:
   replicas: 2
+  minReadySeconds: 3   # as for the gateway
   strategy: {type: RollingUpdate, rollingUpdate: {maxSurge: 1, maxUnavailable: 0}}
   selector: {matchLabels: {app.kubernetes.io/name: prow-scheduler}}
   template:
