@@ -756,7 +756,7 @@ document:
   success criteria:
     all scenarios pass consistently:
       ids: [HF-07]
-      untested: "no test compares repeated runs, and PC-703 can fail on two slow cores"
+      untested: "no test compares repeated runs"
     authentication flows work: [PC-201, PC-203, PC-205, PC-221]
     service discovery works: [PC-303]
     reconciliation handles failures: [PC-501, PC-508, PC-509]
@@ -768,7 +768,7 @@ document:
     no memory leaks: [PC-707]
     tests run consistently, no flaky results:
       ids: [HF-07]
-      untested: "no test compares repeated runs, and PC-703 can fail on two slow cores"
+      untested: "no test compares repeated runs"
     proper clean-up after tests: [HF-06, PC-118]
     clear error reporting: [HF-04, PC-601]
     comprehensive logging: [PC-802, PC-213]

@@ -11,7 +11,7 @@ from holdfast.base.feature_files import features_of
 from holdfast.base.paths import is_user_feature
 from holdfast.base.progress import ProgressReporter
 from holdfast.clusters import choice
-from holdfast.kube import ApiError
+from holdfast.kube import ApiError, Cluster
 from holdfast.profiles import DEFAULT_PROFILE, Profile, load_profile
 from holdfast.report import report
 from holdfast.report.labels import system_of
@@ -19,8 +19,18 @@ from holdfast.runner import rerun
 from holdfast.runner.order import selected_scenario_tags
 from holdfast.runner.reading import selection
 from holdfast.runner.run_hooks import RunHooks, RunRequest, Scheduler
-from holdfast_lab import METRICS_SERVER, bring_up, missing_program_reason, provision, reservation, systems
+from holdfast_lab import (
+    EMBEDDED,
+    METRICS_SERVER,
+    bring_up,
+    missing_program_reason,
+    provision,
+    reservation,
+    spare_cpu,
+    systems,
+)
 from holdfast_lab.capacity import SystemScheduler
+from holdfast_lab.embedded import observer_priority
 from holdfast_lab.embedded.platform import DEFAULT_NODES
 from holdfast_lab.provider import LabProvider
 
@@ -55,10 +65,20 @@ class LabHooks(RunHooks):
         """Return a scheduler that scales the example systems that are not under test to zero."""
         return SystemScheduler(self.platform, all_systems=systems.find_by_names([*systems.system_names(), *profiles]))
 
+    def observer_installed(self, cluster: Cluster) -> None:
+        """On the embedded cluster, give the observer priority over the pods that it measures."""
+        if self.platform.name == EMBEDDED:
+            observer_priority.raise_weight(cluster)
+
     def why_not_deployed(self, profile: str) -> str:
         """Return why the profile's example system could not be deployed, or "" if no required program is missing."""
         program = next(map(bring_up.unavailable_program, systems.find_by_names([profile])), "")
         return f"{profile} {missing_program_reason(program)}" if program else ""
+
+    def why_host_is_too_slow(self, namespace: str, promises: Collection[str]) -> str:
+        """Return a skip reason if this scenario of an example needs more CPU than the embedded cluster's host has."""
+        system = systems.find_by_namespace(namespace) if self.platform.name == EMBEDDED else None
+        return spare_cpu.why_host_is_too_slow(promises, system.delivery.get("spare_cores", {})) if system else ""
 
     def why_no_metrics(self) -> str:
         """Return the skip reason for scenarios that need metrics-server when it is not installed."""

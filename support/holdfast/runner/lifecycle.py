@@ -125,7 +125,10 @@ def start_run(features: Sequence[Any], config: Any) -> Mapping[str, Suite]:
         After a fault the clock keeps running, because the wait may be measuring a promise.
         """
         with nullcontext() if any(suite.faults.cached_value for suite in suites.values()) else excluded_from_timeouts():
-            return install_observer(cluster, source, limits, settings.run, [suite.profile for suite in suites.values()])
+            tested_profiles = [suite.profile for suite in suites.values()]
+            installed = install_observer(cluster, source, limits, settings.run, tested_profiles)
+            hooks_for(cluster_choice.platform).observer_installed(cluster)
+            return installed
 
     observer = Lazy(create_observer)
     for name, scenario_tags in tags.items():
@@ -194,7 +197,8 @@ def reason_to_skip(suite: Suite, tags: set[str], subject: str = "") -> str:
     """
     reason, profile = why_disabled(tags, datetime.now(UTC).date()), narrow_profile(suite.profile, subject)
     reason = reason or NeedsChecker(suite.cluster, suite.platform, profile, suite.run).why_unmet(needs(tags))
-    return reason or why_subject_is_protected(suite.profile, subject, tags)
+    reason = reason or why_subject_is_protected(suite.profile, subject, tags)
+    return reason or hooks_for(suite.platform).why_host_is_too_slow(profile.cluster.namespace, promise_ids(tags))
 
 
 def begin_scenario(suite: Suite, tags: set[str], subject: str = "") -> World:

@@ -8,13 +8,16 @@ from collections.abc import Collection, Iterator, Sequence, Set
 from contextlib import contextmanager
 from dataclasses import dataclass
 from pkgutil import resolve_name
-from typing import cast
+from typing import TYPE_CHECKING, cast
 
 from holdfast.base.progress import ProgressReporter
 from holdfast.clusters import lab
 from holdfast.clusters.base import ClusterProvider
 from holdfast.clusters.choice import ClusterChoice
 from holdfast.clusters.existing import EXISTING
+
+if TYPE_CHECKING:
+    from holdfast.kube import Cluster
 
 
 @dataclass(frozen=True, slots=True)
@@ -57,8 +60,18 @@ class RunHooks:
         """Return the scheduler that shares the host between the systems of these profiles."""
         return Scheduler()
 
+    def observer_installed(self, cluster: Cluster) -> None:
+        """React to the observer's pods being ready."""
+
     def why_not_deployed(self, profile: str) -> str:
         """Return why a profile's system could not be deployed, or "" if there was no problem."""
+        return ""
+
+    def why_host_is_too_slow(self, namespace: str, promises: Collection[str]) -> str:
+        """Return a skip reason if the cluster's host cannot carry the load of a scenario, or "".
+
+        An existing cluster never gets one: whether it can carry the load is what the scenario tests.
+        """
         return ""
 
     def why_no_metrics(self) -> str:

@@ -21,3 +21,9 @@ database_config:                   # for sabotages: how to edit Patroni's live c
   container: postgres
   command: patronictl edit-config --force --quiet --apply -
   delivered: postgres-config/bootstrap.yml/bootstrap/dcs  # ConfigMap, key, and the path within its YAML
+spare_cores:                       # with less on the embedded cluster's host, these promises are skipped
+  JS-507: 1.0
+  JS-802: 1.0
+  JS-852: 1.0
+  JS-853: 1.0
+  JS-854: 1.0

@@ -10,3 +10,4 @@ wait_for:
 switches:                          # for sabotages: the ConfigMap with SABOTAGE, and the workloads that read it at startup
   configmap: persys-cloud-settings
   read_by: [Deployment/prow-scheduler, StatefulSet/persys-agent, Deployment/api-gateway]
+spare_cores: {PC-703: 1.2, PC-710: 1.3}   # with less on the embedded cluster's host, they are skipped

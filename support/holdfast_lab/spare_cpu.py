@@ -1,0 +1,66 @@
+"""Measures the CPU that this host has to spare, so that a load which it cannot carry is not blamed on an example.
+
+Capacity is given in reference cores. One is a core of an Intel Xeon at 2.0 GHz, on which the examples' needs were
+measured. Counting the host's cores would not do: they may be slow, limited by a quota, or busy with something else.
+"""
+
+from __future__ import annotations
+
+import os
+import random
+import time
+import zlib
+from collections.abc import Iterable, Mapping
+from concurrent.futures import ThreadPoolExecutor
+
+_REFERENCE_ROUNDS_PER_S = 100.0  # of `_compress_until`, on one reference core
+_SAMPLE_S = 2.0  # on a shared host, shorter samples differ by a factor of two
+_MAX_SAMPLES = 5  # the pods of the scenario before may still be starting or ending for some seconds
+_MAX_THREADS = 8  # no example needs more cores
+_TEXT_BYTES = 64 * 1024
+
+
+def why_host_is_too_slow(promises: Iterable[str], needed_cores: Mapping[str, float]) -> str:
+    """Return a skip reason if this host lacks the CPU for a scenario that checks these promises, or "".
+
+    `needed_cores` gives the reference cores that the load of a promise's scenarios takes. Nothing is measured for other
+    promises.
+    """
+    needed = max((needed_cores.get(promise, 0.0) for promise in promises), default=0.0)
+    if not needed:
+        return ""
+    most_spare = 0.0
+    for _ in range(_MAX_SAMPLES):
+        most_spare = max(most_spare, measure_spare_cores())
+        if most_spare >= needed:
+            return ""
+    return (
+        f"its load needs {needed:.2f} CPU cores on the embedded cluster's host, which has only {most_spare:.2f} to "
+        "spare (counted in Xeon cores at 2.0 GHz). Stop other programs, or use a faster host"
+    )
+
+
+def measure_spare_cores() -> float:
+    """Keep every core busy for two seconds, and return the work done in reference cores.
+
+    The nodes have priority over this process, so the cluster's own CPU use is not counted as spare.
+    """
+    text = bytes(random.Random(0).choices(b"abcdefgh ", k=_TEXT_BYTES))  # noqa: S311, always the same text
+    threads = min(_MAX_THREADS, len(os.sched_getaffinity(0)))
+    started = time.monotonic()
+    with ThreadPoolExecutor(threads) as pool:
+        futures = [pool.submit(_compress_until, text, started + _SAMPLE_S) for _ in range(threads)]
+    rounds = sum(future.result() for future in futures)
+    return rounds / (time.monotonic() - started) / _REFERENCE_ROUNDS_PER_S
+
+
+def _compress_until(text: bytes, deadline: float) -> int:
+    """Compress the text repeatedly until this monotonic time, and return how often.
+
+    zlib runs in parallel threads, and its speed does not depend on how Python was built.
+    """
+    rounds = 0
+    while time.monotonic() < deadline:
+        zlib.compress(text)
+        rounds += 1
+    return rounds
