@@ -17,7 +17,7 @@ metadata:
   labels: {app: api-gateway, runs: service}
 spec:
   replicas: 2
-  minReadySeconds: 3   # on a small host, the next start would otherwise compete with this pod's first requests
+  minReadySeconds: 3   # on a small host, the next pod's start-up would otherwise slow this pod's first requests
   strategy: {type: RollingUpdate, rollingUpdate: {maxSurge: 1, maxUnavailable: 0}}
   selector: {matchLabels: {app.kubernetes.io/name: api-gateway}}
   template:

@@ -4,6 +4,7 @@ It uses aiohttp, which takes a fraction of httpx's CPU time. On a small host, th
 gateway can serve.
 """
 
+import asyncio
 import json
 import ssl
 from collections.abc import Mapping
@@ -48,7 +49,7 @@ class Reply:
             raise CallFailed(f"status {self.status}")
         return self
 
-    def json(self) -> Any:
+    def successful_json(self) -> Any:
         """Return the parsed body. Raise `CallFailed` unless the status is 2xx, and ValueError if it is not JSON."""
         return json.loads(self.require_success().body)
 
@@ -69,6 +70,7 @@ class Client:
         connector = TCPConnector(limit=0, keepalive_timeout=_MAX_IDLE_S, ssl=tls, use_dns_cache=False)
         session = ClientSession(connector=connector, cookie_jar=DummyCookieJar())
         session._retry_connection = False  # aiohttp would otherwise repeat a request on a closed connection
+        self._closer = asyncio.create_task(_close_when_cancelled(session))
         return session
 
     async def request(
@@ -83,17 +85,18 @@ class Client:
     ) -> Reply:
         """Send a request, and return the response, whatever its status. Raise `CallFailed` if there is none.
 
-        `url` is sent as it is, so it must be percent-encoded. Connecting may take `connect_s`, and each read of the
-        response `timeout_s`. Both default to the client's timeout.
+        `url` is sent as it is, so it must be percent-encoded. Connecting, with the TLS handshake, may take
+        `connect_s`, and the rest of the call `timeout_s`. Both default to the client's timeout.
         """
         timeout_s = timeout_s or self._timeout_s
+        connect_s = min(timeout_s, connect_s or timeout_s)
         try:
             async with self._session.request(
                 method,
                 URL(url, encoded=True),
                 data=body or None,
                 headers={**calls.headers(), **(headers or {})},
-                timeout=ClientTimeout(connect=min(timeout_s, connect_s or timeout_s), sock_read=timeout_s),
+                timeout=ClientTimeout(total=connect_s + timeout_s, connect=connect_s, sock_read=timeout_s),
                 server_hostname=self._server_name,
                 allow_redirects=False,
             ) as response:
@@ -101,3 +104,9 @@ class Client:
         except (ClientError, OSError, ValueError) as error:
             connected = not isinstance(error, ClientConnectorError | ConnectionTimeoutError)
             raise CallFailed(type(error).__name__, maybe_delivered=connected) from error
+
+
+async def _close_when_cancelled(session: ClientSession) -> None:
+    """Close the session when the program ends, which cancels all tasks. aiohttp would otherwise log an error."""
+    async with session:
+        await asyncio.Future()

@@ -51,13 +51,13 @@ class Membership:
         path, details = (
             ("/nodes/heartbeat", {}) if self._registered else ("/nodes/register", self._registration_fields())
         )
-        url = self._settings.central_url + path
+        url = self._settings.central_url.rstrip("/") + path
         response = await self._signer.send(self._client, SCHEDULERS, "POST", url, message | details)
         if response.status == HTTPStatus.NOT_FOUND:
             log.event("node_forgotten", "the schedulers do not know this server any more", logging.WARNING)
             self._registered = False
             return
-        interval_s = response.json()["heartbeatIntervalSeconds"]
+        interval_s = response.successful_json()["heartbeatIntervalSeconds"]
         self._registered = self._ever_registered = True
         self._next_heartbeat_at = started + interval_s - _POLL_S
 

@@ -117,11 +117,11 @@ class SignIn:
     async def _call_github(self, method: str, path: str, headers: dict[str, str], body: bytes = b"") -> Any:
         """Call GitHub and return its JSON response. Raise `ServiceError` if the call fails or the token is rejected."""
         try:
-            url = self._settings.github_url + path
+            url = self._settings.github_url.rstrip("/") + path
             response = await self._github.request(method, url, body, headers | {"accept": "application/json"})
             if response.status == HTTPStatus.UNAUTHORIZED:  # the user has revoked the access
                 raise _record_auth_failure("bad_token")
-            return response.json()
+            return response.successful_json()
         except (CallFailed, ValueError):
             raise ServiceError(
                 502, "github_unreachable", "The sign-in service does not answer. Please try again."

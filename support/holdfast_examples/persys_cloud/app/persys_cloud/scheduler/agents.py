@@ -114,6 +114,6 @@ class AgentClient:
         """Send a signed request to an agent, and return its JSON response, or None on any error."""
         try:
             url = f"http://{node.ip_address}:{node.agent_port}{target}"
-            return (await self._signer.send(self._client, node.node_id, method, url, body)).json()
+            return (await self._signer.send(self._client, node.node_id, method, url, body)).successful_json()
         except (CallFailed, ValueError):
             return None
