@@ -75,10 +75,17 @@ class LabHooks(RunHooks):
         program = next(map(bring_up.unavailable_program, systems.find_by_names([profile])), "")
         return f"{profile} {missing_program_reason(program)}" if program else ""
 
-    def why_host_is_too_slow(self, namespace: str, promises: Collection[str]) -> str:
+    def why_host_is_too_slow(self, cluster: Cluster, namespace: str, promises: Collection[str]) -> str:
         """Return a skip reason if this scenario of an example needs more CPU than the embedded cluster's host has."""
         system = systems.find_by_namespace(namespace) if self.platform.name == EMBEDDED else None
-        return spare_cpu.why_host_is_too_slow(promises, system.delivery.get("spare_cores", {})) if system else ""
+        if system is None:
+            return ""
+        cores_by_promise = system.delivery.get("needs_spare_cores", {})
+        needed = max((cores_by_promise.get(promise, 0.0) for promise in promises), default=0.0)
+        # A team may have deployed its real system in a namespace of the same name.
+        if not needed or systems.deployed_namespaces(cluster).get(system.name) != namespace:
+            return ""
+        return spare_cpu.why_host_is_too_slow(needed)
 
     def why_no_metrics(self) -> str:
         """Return the skip reason for scenarios that need metrics-server when it is not installed."""

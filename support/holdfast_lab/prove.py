@@ -46,6 +46,7 @@ class PromiseOutcome:
     full_messages: list[str] = field(default_factory=list)  # the full text of messages that were shortened
     # The scenario's message has only one line for each failed step after the first, so keep the steps' messages too.
     step_messages: list[str] = field(default_factory=list)
+    skip_reasons: list[str] = field(default_factory=list)
 
     @property
     def has_failed(self) -> bool:
@@ -63,6 +64,8 @@ def outcomes(results: Path) -> dict[str, PromiseOutcome]:
             for promise in result.promises:
                 outcome = by_promise.setdefault(promise, PromiseOutcome())
                 outcome.statuses.append(result.status)
+                if result.status == "skipped" and result.explanation.headline:
+                    outcome.skip_reasons.append(result.explanation.headline)
                 if result.status == "failed":
                     # Rendered, because a proof is about what a person gets to read.
                     outcome.messages.append(str(result.explanation))
@@ -101,6 +104,7 @@ def judge(sabotage: Sabotage, results: dict[str, PromiseOutcome], promises: Iter
             problems.append(f"{promise} was not tested")
         elif not results[promise].has_failed:
             problems.append(f"{promise} did not fail (status: {'/'.join(results[promise].statuses)})")
+            problems.extend(dict.fromkeys(results[promise].skip_reasons))
     messages: list[str] = []
     for outcome in results.values():
         messages += [*outcome.messages, *outcome.full_messages, *outcome.step_messages]

@@ -1,7 +1,7 @@
 """Measures the CPU that this host has to spare, so that a load which it cannot carry is not blamed on an example.
 
-Capacity is given in reference cores. One is a core of an Intel Xeon at 2.0 GHz, on which the examples' needs were
-measured. Counting the host's cores would not do: they may be slow, limited by a quota, or busy with something else.
+Capacity is given in reference cores: cores of an Intel Xeon at 2.0 GHz, on which the examples' needs were measured.
+Counting the host's cores would not do, because they may be slow, limited by a quota, or busy with something else.
 """
 
 from __future__ import annotations
@@ -10,33 +10,25 @@ import os
 import random
 import time
 import zlib
-from collections.abc import Iterable, Mapping
 from concurrent.futures import ThreadPoolExecutor
 
 _REFERENCE_ROUNDS_PER_S = 100.0  # of `_compress_until`, on one reference core
 _SAMPLE_S = 2.0  # on a shared host, shorter samples differ by a factor of two
-_MAX_SAMPLES = 5  # the pods of the scenario before may still be starting or ending for some seconds
+_MAX_SAMPLES = 5  # the pods of the previous scenario may still be starting or ending for some seconds
 _MAX_THREADS = 8  # no example needs more cores
 _TEXT_BYTES = 64 * 1024
 
 
-def why_host_is_too_slow(promises: Iterable[str], needed_cores: Mapping[str, float]) -> str:
-    """Return a skip reason if this host lacks the CPU for a scenario that checks these promises, or "".
-
-    `needed_cores` gives the reference cores that the load of a promise's scenarios takes. Nothing is measured for other
-    promises.
-    """
-    needed = max((needed_cores.get(promise, 0.0) for promise in promises), default=0.0)
-    if not needed:
-        return ""
+def why_host_is_too_slow(needed: float) -> str:
+    """Return a skip reason if this host has fewer than `needed` reference cores to spare, or ""."""
     most_spare = 0.0
     for _ in range(_MAX_SAMPLES):
         most_spare = max(most_spare, measure_spare_cores())
         if most_spare >= needed:
             return ""
     return (
-        f"its load needs {needed:.2f} CPU cores on the embedded cluster's host, which has only {most_spare:.2f} to "
-        "spare (counted in Xeon cores at 2.0 GHz). Stop other programs, or use a faster host"
+        f"needs as much spare CPU as {needed:.2f} Xeon cores at 2.0 GHz, but the embedded cluster's host has only "
+        f"{most_spare:.2f}: stop other programs, or use a faster host"
     )
 
 

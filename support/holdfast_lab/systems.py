@@ -27,7 +27,7 @@ The keys of delivery.yaml are:
 - prefix                      A prefix for all object names, used by variants.
 - restores, restore_secrets   Whether to create <namespace>-restore for restore tests, and the Secrets to copy there.
 - outside                     Servers that run outside Kubernetes.
-- spare_cores                 By promise id, the CPU that the load of its scenarios takes. On an embedded cluster whose
+- needs_spare_cores           By promise id, the CPU that the load of its scenarios takes. On an embedded cluster whose
                               host has less to spare, they are skipped; see spare_cpu.py.
 - only_by_name                Whether to exclude the system from `up --with all` and `prove all`.
 

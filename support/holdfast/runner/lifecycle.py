@@ -198,7 +198,8 @@ def reason_to_skip(suite: Suite, tags: set[str], subject: str = "") -> str:
     reason, profile = why_disabled(tags, datetime.now(UTC).date()), narrow_profile(suite.profile, subject)
     reason = reason or NeedsChecker(suite.cluster, suite.platform, profile, suite.run).why_unmet(needs(tags))
     reason = reason or why_subject_is_protected(suite.profile, subject, tags)
-    return reason or hooks_for(suite.platform).why_host_is_too_slow(profile.cluster.namespace, promise_ids(tags))
+    hooks = hooks_for(suite.platform)
+    return reason or hooks.why_host_is_too_slow(suite.cluster, profile.cluster.namespace, promise_ids(tags))
 
 
 def begin_scenario(suite: Suite, tags: set[str], subject: str = "") -> World:

@@ -61,16 +61,16 @@ class RunHooks:
         return Scheduler()
 
     def observer_installed(self, cluster: Cluster) -> None:
-        """React to the observer's pods being ready."""
+        """Adjust the observer's pods, which have just become ready."""
 
     def why_not_deployed(self, profile: str) -> str:
         """Return why a profile's system could not be deployed, or "" if there was no problem."""
         return ""
 
-    def why_host_is_too_slow(self, namespace: str, promises: Collection[str]) -> str:
+    def why_host_is_too_slow(self, cluster: Cluster, namespace: str, promises: Collection[str]) -> str:
         """Return a skip reason if the cluster's host cannot carry the load of a scenario, or "".
 
-        An existing cluster never gets one: whether it can carry the load is what the scenario tests.
+        On an existing cluster this is always "": whether it can carry the load is what the scenario tests.
         """
         return ""
 

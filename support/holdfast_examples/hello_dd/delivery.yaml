@@ -11,4 +11,5 @@ wait_for:
 switches:                          # where sabotages set SABOTAGE, and the workloads that read it at startup
   configmap: hello-dd-settings
   read_by: [Deployment/api-gateway, Deployment/inventory-service, Deployment/pricing-service, Deployment/gateway-worker]
-spare_cores: {HD-243: 1.0, HD-321: 1.2, HD-363: 1.1}   # with less on the embedded cluster's host, they are skipped
+# The embedded cluster skips these promises if its host has less CPU to spare.
+needs_spare_cores: {HD-243: 1.0, HD-321: 1.2, HD-363: 1.1}

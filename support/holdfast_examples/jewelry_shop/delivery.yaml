@@ -21,7 +21,8 @@ database_config:                   # for sabotages: how to edit Patroni's live c
   container: postgres
   command: patronictl edit-config --force --quiet --apply -
   delivered: postgres-config/bootstrap.yml/bootstrap/dcs  # ConfigMap, key, and the path within its YAML
-spare_cores:                       # with less on the embedded cluster's host, these promises are skipped
+# The embedded cluster skips these promises if its host has less CPU to spare.
+needs_spare_cores:
   JS-507: 1.0
   JS-802: 1.0
   JS-852: 1.0

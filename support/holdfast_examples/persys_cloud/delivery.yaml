@@ -10,4 +10,5 @@ wait_for:
 switches:                          # for sabotages: the ConfigMap with SABOTAGE, and the workloads that read it at startup
   configmap: persys-cloud-settings
   read_by: [Deployment/prow-scheduler, StatefulSet/persys-agent, Deployment/api-gateway]
-spare_cores: {PC-703: 1.2, PC-710: 1.3}   # with less on the embedded cluster's host, they are skipped
+# The embedded cluster skips these promises if its host has less CPU to spare.
+needs_spare_cores: {PC-703: 1.2, PC-710: 1.3}

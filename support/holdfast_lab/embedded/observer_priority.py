@@ -1,6 +1,6 @@
 """Gives the observer's pods more CPU weight on the embedded cluster than their small request earns them.
 
-All nodes share the host's few cores. A pod that starts on the observer's node could hold it up for long enough to make
+All nodes share the host's few cores. A pod that starts on the observer's node could delay the observer enough to make
 a result inconclusive. A larger request would help too, but would take room from the pods under test.
 """
 

@@ -206,3 +206,14 @@ def test_a_set_up_under_another_licence_is_proved_only_by_its_name():
     named = select_variants(["mongodb"])
     assert {system.name for system, _ in named} == {"mongodb"}
     assert named[0] in select_variants([named[0][1].name])
+
+
+def test_a_sabotage_whose_scenario_was_skipped_is_reported_with_the_reason(tmp_path):
+    result = {
+        "status": "skipped",
+        "statusDetails": {"message": "needs a faster host"},
+        "labels": [{"name": "requirement", "value": "JS-206"}],
+    }
+    (tmp_path / "1-result.json").write_text(json.dumps(result))
+    problems = judge(BROKEN, outcomes(tmp_path), ["JS-206"])
+    assert problems[:2] == ["JS-206 did not fail (status: skipped)", "needs a faster host"]

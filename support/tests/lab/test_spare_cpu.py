@@ -9,7 +9,7 @@ from holdfast.runner.run_hooks import hooks_for
 from holdfast_lab import spare_cpu, systems
 
 
-def skip_reason(monkeypatch, samples, *, platform="embedded", namespace="hello-dd", promise="HD-321"):
+def skip_reason(monkeypatch, samples, *, platform="embedded", namespace="hello-dd", promise="HD-321", is_ours=True):
     """Ask the platform's hooks about one scenario. The host has `samples` cores to spare, and the last value stays."""
     remaining = list(samples)
 
@@ -17,14 +17,16 @@ def skip_reason(monkeypatch, samples, *, platform="embedded", namespace="hello-d
         return remaining.pop(0) if len(remaining) > 1 else remaining[0]
 
     monkeypatch.setattr(spare_cpu, "measure_spare_cores", measure)
-    return hooks_for(SimpleNamespace(name=platform)).why_host_is_too_slow(namespace, [promise])
+    labelled = [{"metadata": {"name": "hello-dd", "labels": {systems.LABEL: "hello-dd"}}}] if is_ours else []
+    cluster = SimpleNamespace(list=lambda *_, **__: labelled)
+    return hooks_for(SimpleNamespace(name=platform)).why_host_is_too_slow(cluster, namespace, [promise])
 
 
 def test_a_slow_host_skips_the_scenario_with_both_figures(monkeypatch):
-    needed = systems.ExampleSystem("hello-dd").delivery["spare_cores"]["HD-321"]
+    needed = systems.ExampleSystem("hello-dd").delivery["needs_spare_cores"]["HD-321"]
     reason = skip_reason(monkeypatch, [0.1, 0.3, 0.2])
-    assert f"needs {needed:.2f} CPU cores" in reason
-    assert "only 0.30 to spare" in reason
+    assert f"as {needed:.2f} Xeon cores" in reason
+    assert "has only 0.30" in reason
 
 
 def test_a_host_that_is_busy_for_a_moment_skips_nothing(monkeypatch):
@@ -33,15 +35,21 @@ def test_a_host_that_is_busy_for_a_moment_skips_nothing(monkeypatch):
 
 @pytest.mark.parametrize(
     "difference",
-    [{"platform": "existing"}, {"platform": "kind"}, {"namespace": "our-store"}, {"promise": "HD-221"}],
-    ids=["a user's cluster", "kind", "a user's namespace", "a light scenario"],
+    [
+        {"platform": "existing"},
+        {"platform": "kind"},
+        {"namespace": "our-store"},
+        {"is_ours": False},
+        {"promise": "HD-221"},
+    ],
+    ids=["a user's cluster", "kind", "a user's namespace", "the team's real system", "a light scenario"],
 )
 def test_nothing_is_measured_elsewhere(monkeypatch, difference):
     assert skip_reason(monkeypatch, [], **difference) == ""  # a measurement would raise IndexError
 
 
 def test_every_listed_need_belongs_to_a_promise():
-    listed = {promise for system in systems.all_systems() for promise in system.delivery.get("spare_cores", {})}
+    listed = {promise for system in systems.all_systems() for promise in system.delivery.get("needs_spare_cores", {})}
     assert listed
     assert listed <= set(promises())
 

@@ -324,8 +324,7 @@ class AgentRun:
 
         `planned` is the time for which it was scheduled. `extra` marks an optional request beyond the planned rate.
         """
-        # The caller schedules the next attempt at the present rate, which may change before the task begins. If the
-        # journal had the later rate, a planned pause would look as if the observer had been late.
+        # Record the rate now: the next attempt is scheduled from it, and it may change before the task runs.
         pacing = self._pacing_fields(probe, extra=extra)
         seq = next(self._sequences[probe.name])
         task = asyncio.create_task(self._attempt(probe, seq, planned, pacing, extra=extra))

@@ -116,8 +116,8 @@ def _takeovers(traffic: Traffic, attempts: Sequence[Attempt]) -> list[TimelineEv
 
 def _without_long_baseline(traffic: Traffic, attempts: Sequence[Attempt], fault_at: float) -> list[Attempt]:
     """Leave out the warm-up, and the successes long before both the fault and the first failure."""
-    measured_from = min(traffic.run.journal.warm_up_ended_at, fault_at)  # a second fault has a later warm-up
-    measured = [attempt for attempt in attempts if attempt.start >= measured_from]
+    warm_up_ended_at = traffic.run.journal.warm_up_ended_at  # a second fault moves it past the first one's failures
+    measured = [attempt for attempt in attempts if attempt.start >= warm_up_ended_at or attempt.end >= fault_at]
     first_failure_at = next(
         (attempt.planned for attempt in measured if not traffic.with_final_outcome(attempt).ok), inf
     )

@@ -6,8 +6,8 @@ from collections import deque
 from collections.abc import Awaitable, Callable
 from typing import Generic, TypeVar
 
-# A rush is this many pages within this time. Below it, and in a single burst, every page has calls of its own, which
-# carry its request ID.
+# A rush is this many pages at one pod within this time. With fewer, every page makes its own calls, which carry its
+# request ID.
 RUSH_PAGES, RUSH_S = 120, 3.0
 COLLECT_S = 0.05  # how long a shared lookup waits for more customers
 T = TypeVar("T")
