@@ -20,12 +20,14 @@ fi
 # The host attaches the network interface after the container has started.
 until ip -4 addr show eth0 2>/dev/null | grep -q inet; do sleep 0.05; done
 sysctl -qw net.ipv4.ip_forward=1
+
+# Block all pod traffic until the NetworkPolicy agent's first sync. These rules also make the kernel load its conntrack
+# module, without which the next settings do not exist.
+nft -f /opt/holdfast/closed.nft
+
 # Expire conntrack entries of failed connections after seconds (default: two minutes). Otherwise a new connection
 # from the same source port would be sent to the dead pod again, even though other pods are healthy.
 sysctl -qw net.netfilter.nf_conntrack_tcp_timeout_syn_sent=5 net.netfilter.nf_conntrack_tcp_timeout_fin_wait=10
-
-# Block all pod traffic until the NetworkPolicy agent's first sync.
-nft -f /opt/holdfast/closed.nft
 
 # Traffic of the node itself to Service addresses needs a route before kube-proxy translates the address.
 ip route replace 198.19.0.0/16 dev eth0 metric 4096
