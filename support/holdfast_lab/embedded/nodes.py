@@ -13,7 +13,7 @@ from pathlib import Path
 
 from holdfast.base.locks import exclusive_lock
 from holdfast.programs.commands import run
-from holdfast_lab.embedded import network
+from holdfast_lab.embedded import host, network
 from holdfast_lab.embedded.layout import HERE, RUN_DIR, EmbeddedNode, Folders
 from holdfast_lab.embedded.podman import Container, Podman
 
@@ -75,6 +75,7 @@ class NodeContainers:
         container = self.container(node)
         if container is None or not container.alive:
             raise RuntimeError(f"the container of the node {node.name} exited as soon as it was started")
+        detach_monitor(container)
         # A caller killed before attaching the network would leave the node waiting for it forever.
         if not is_running or not network.is_attached(node, container.pid):
             network.attach(node, container.pid)
@@ -149,6 +150,23 @@ def unmount_below(folder: Path) -> None:
     points = [line.split()[1].replace("\\040", " ") for line in lines]
     for point in sorted((p for p in points if Path(p).is_relative_to(folder)), key=len, reverse=True):
         run(["umount", "--lazy", point], check=False)
+
+
+def detach_monitor(container: Container) -> None:
+    """Move a container's conmon process into the nodes' cgroup, so that the container outlives the caller.
+
+    With cgroup v2, podman leaves conmon in the caller's cgroup. systemd signals every process there when the caller's
+    unit ends, such as a CI job, and conmon then stops the container.
+    """
+    if host.cgroup_version() == 1:
+        return
+    # The fields after the program's name are the state and the parent's process id. See `stat` in proc(5).
+    conmon_pid = Path(f"/proc/{container.pid}/stat").read_text().rpartition(")")[2].split()[1]
+    if Path(f"/proc/{conmon_pid}/comm").read_text().strip() != "conmon":
+        return  # it was killed, and another process has adopted the container
+    cgroup = Path("/sys/fs/cgroup") / NODES_CGROUP / "conmon"
+    cgroup.mkdir(exist_ok=True)
+    (cgroup / "cgroup.procs").write_text(conmon_pid)
 
 
 def raise_cpu_priority() -> None:
