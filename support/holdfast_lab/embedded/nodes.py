@@ -75,7 +75,7 @@ class NodeContainers:
         container = self.container(node)
         if container is None or not container.alive:
             raise RuntimeError(f"the container of the node {node.name} exited as soon as it was started")
-        detach_monitor(container)
+        move_conmon_to_nodes_cgroup(container)
         # A caller killed before attaching the network would leave the node waiting for it forever.
         if not is_running or not network.is_attached(node, container.pid):
             network.attach(node, container.pid)
@@ -152,21 +152,22 @@ def unmount_below(folder: Path) -> None:
         run(["umount", "--lazy", point], check=False)
 
 
-def detach_monitor(container: Container) -> None:
+def move_conmon_to_nodes_cgroup(container: Container) -> None:
     """Move a container's conmon process into the nodes' cgroup, so that the container outlives the caller.
 
-    With cgroup v2, podman leaves conmon in the caller's cgroup. systemd signals every process there when the caller's
-    unit ends, such as a CI job, and conmon then stops the container.
+    With cgroup v2, podman leaves conmon in the caller's cgroup. When the caller's systemd unit ends, as it does after
+    a CI job, systemd signals every process there, and conmon then stops the container.
     """
     if host.cgroup_version() == 1:
         return
-    # The fields after the program's name are the state and the parent's process id. See `stat` in proc(5).
-    conmon_pid = Path(f"/proc/{container.pid}/stat").read_text().rpartition(")")[2].split()[1]
-    if Path(f"/proc/{conmon_pid}/comm").read_text().strip() != "conmon":
-        return  # it was killed, and another process has adopted the container
     cgroup = Path("/sys/fs/cgroup") / NODES_CGROUP / "conmon"
-    cgroup.mkdir(exist_ok=True)
-    (cgroup / "cgroup.procs").write_text(conmon_pid)
+    with suppress(FileNotFoundError, ProcessLookupError):  # the container has just exited
+        # The fields after the program's name are the state and the parent's process id. See `stat` in proc(5).
+        parent_pid = Path(f"/proc/{container.pid}/stat").read_text().rpartition(")")[2].split()[1]
+        # If conmon was killed, another process has adopted the container.
+        if Path(f"/proc/{parent_pid}/comm").read_text().strip() == "conmon":
+            cgroup.mkdir(exist_ok=True)
+            (cgroup / "cgroup.procs").write_text(parent_pid)
 
 
 def raise_cpu_priority() -> None:

@@ -17,7 +17,7 @@ from pathlib import Path
 
 from holdfast.base.progress import ProgressReporter
 from holdfast_lab.embedded import network, system_images
-from holdfast_lab.embedded.nodes import NODES_CGROUP, NodeContainers, detach_monitor
+from holdfast_lab.embedded.nodes import NODES_CGROUP, NodeContainers, move_conmon_to_nodes_cgroup
 
 
 @dataclass(frozen=True)
@@ -84,7 +84,7 @@ class ExternalServerManager:
         )  # fmt: skip
         container = podman.container(server.name)
         if container and container.alive:
-            detach_monitor(container)
+            move_conmon_to_nodes_cgroup(container)
             network.attach_server(server.addresses, container.pid, self.containers.nodes)
 
     def _ensure_image(self, server: ExternalServerSpec) -> str:

@@ -69,8 +69,10 @@ class Podman:
         ]
 
     def env(self) -> dict[str, str]:
-        """Return the environment variables that point podman or buildah at holdfast's containers.conf."""
-        return {"CONTAINERS_CONF": str(self._ensure_config_file())}
+        """Return the environment variables for podman or buildah, which point them at holdfast's containers.conf."""
+        # systemd sets INVOCATION_ID in a service, such as a CI runner. podman would then leave conmon in the service's
+        # cgroup even with cgroup v1, and the container would be stopped when the service ends.
+        return {"CONTAINERS_CONF": str(self._ensure_config_file()), "INVOCATION_ID": ""}
 
     def __call__(self, *args: str | Path, within: float | None = 120, check: bool = True) -> str:
         """Run podman and return its output. The default timeout (`within`) is ten times the slowest measured call."""

@@ -22,7 +22,7 @@ until ip -4 addr show eth0 2>/dev/null | grep -q inet; do sleep 0.05; done
 sysctl -qw net.ipv4.ip_forward=1
 
 # Block all pod traffic until the NetworkPolicy agent's first sync. These rules also make the kernel load its conntrack
-# module, without which the next settings do not exist.
+# module, without which the sysctls below do not exist.
 nft -f /opt/holdfast/closed.nft
 
 # Expire conntrack entries of failed connections after seconds (default: two minutes). Otherwise a new connection
