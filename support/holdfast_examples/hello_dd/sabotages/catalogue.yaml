@@ -203,7 +203,7 @@
   kind: live
   change: "ConfigMap hello-dd-settings CALL_TIMEOUT_S=0.4 for api-gateway"
   must_fail: [HD-243]
-  named_cause: "customers got no response"
+  named_cause: "requests failed: the response has an unexpected inventory.availableStock"
   origin: own
   steps:
     - patch: {kind: configmap, name: hello-dd-settings, body: {data: {CALL_TIMEOUT_S: "0.4"}}}
