@@ -59,7 +59,7 @@ def deploy(system: ExampleSystem, platform: LabProvider, steps: ProgressReporter
 def deploy_all(systems: Collection[ExampleSystem], platform: LabProvider, steps: ProgressReporter) -> None:
     """Deploy these example systems and set-ups one at a time, and scale all other set-ups to zero."""
     scale_to_zero([setup for setup in named(ALL, SETUPS) if setup not in systems], platform, steps)
-    # Check in parallel: usually everything is up to date, and each check calls kubectl several times.
+    # Check in parallel: usually everything is up to date, and each check waits for kustomize.
     with ThreadPoolExecutor() as pool:
         checks = [
             (deployer.system, pool.submit(deployer.is_up_to_date)) for deployer in _create_deployers(systems, platform)
@@ -282,7 +282,7 @@ class _Deployer(DeployedSystem):
 
     def _all_namespaces(self) -> list[Object]:
         """Return the metadata of every namespace in the cluster."""
-        return [item["metadata"] for item in json.loads(self._kubectl("get", "namespaces", "-o", "json"))["items"]]
+        return [item["metadata"] for item in self._list("namespaces")]
 
     def _namespace_annotations(self) -> Object:
         """Return the merged annotations of the system's namespaces."""
@@ -330,7 +330,7 @@ class _Deployer(DeployedSystem):
 
         The count cannot be omitted: server-side apply resets an omitted field that it owns to 1.
         """
-        deployments = json.loads(self._kubectl_in_namespace("get", "deployments", "-o", "json"))["items"]
+        deployments = self._list_in_namespace("deployments")
         replicas = {item["metadata"]["name"]: item["spec"]["replicas"] for item in deployments}
         autoscaled = {
             document["spec"]["scaleTargetRef"]["name"]
@@ -346,7 +346,7 @@ class _Deployer(DeployedSystem):
     def _read_secrets(self) -> secret_values.Values:
         """Return the decoded values of the Secrets in the system's namespace, by Secret name and key."""
         values: secret_values.Values = {}
-        for secret in json.loads(self._kubectl_in_namespace("get", "secrets", "-o", "json"))["items"]:
+        for secret in self._list_in_namespace("secrets"):
             values[secret["metadata"]["name"]] = {
                 key: base64.b64decode(value).decode(errors="replace") for key, value in secret.get("data", {}).items()
             }
@@ -384,4 +384,4 @@ class _Deployer(DeployedSystem):
                     f"Check `holdfast kubectl -n {self.system.namespace} get pods,events`.",
                     ExitCode.PLATFORM_FAILED,
                 )
-            SYSTEM_CLOCK.sleep(1.0)  # poll interval
+            SYSTEM_CLOCK.sleep(0.5)  # poll interval

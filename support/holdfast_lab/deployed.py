@@ -10,8 +10,9 @@ from typing import Any
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.limits import scale_timeout
 from holdfast.clusters.asleep import FORMER_REPLICAS_ANNOTATION
+from holdfast.kube import ApiError
 from holdfast.programs.commands import CommandFailed
-from holdfast_lab import kubectl, ownership
+from holdfast_lab import api, kubectl, ownership
 from holdfast_lab.freshness import pod_ready, unready_reason
 from holdfast_lab.outside import SystemExternalServers
 from holdfast_lab.provider import LabProvider
@@ -20,13 +21,14 @@ from holdfast_lab.systems import ExampleSystem
 # Timeout until a deployed system is Ready.
 READY_WITHIN_S = 180.0
 MISSING = "is missing"
-BACKUPS = "backups.postgresql.cnpg.io"
+BACKUPS = "backups.postgresql.cnpg.io"  # for kubectl
+_BACKUPS_IN_API = "postgresql.cnpg.io/v1/backups"
 Object = dict[str, Any]
 
 
 @dataclass(frozen=True)
 class DeployedSystem:
-    """An example system in a cluster, accessed through kubectl."""
+    """An example system in a cluster. It is read through the API, and changed with kubectl."""
 
     system: ExampleSystem
     platform: LabProvider
@@ -50,6 +52,20 @@ class DeployedSystem:
     def _kubectl_in_namespace(self, *arguments: str, stdin: str | None = None) -> str:
         return self._kubectl("--namespace", self.system.namespace, *arguments, stdin=stdin)
 
+    def _list(self, *kinds: str, namespace: str | None = None, fields: str = "") -> list[Object]:
+        """Return the objects of these kinds in a namespace, or in all. Raises Refusal if they cannot be read."""
+        try:
+            return api.list_objects(self.platform.kubeconfig, kinds, namespace, fields)
+        except ApiError as error:
+            raise Refusal(
+                f"The state of {self.system.name} could not be read: {error}.",
+                "Check `holdfast status`, then run the same command again.",
+                ExitCode.PLATFORM_FAILED,
+            ) from error
+
+    def _list_in_namespace(self, *kinds: str, fields: str = "") -> list[Object]:
+        return self._list(*kinds, namespace=self.system.namespace, fields=fields)
+
     @cached_property
     def node_start_times(self) -> dict[str, float]:
         """Unix time of each node's last power-on, where known."""
@@ -57,14 +73,11 @@ class DeployedSystem:
 
     def workloads(self) -> list[Object]:
         """Return the Deployments and StatefulSets in the system's namespace."""
-        output = self._kubectl_in_namespace("get", "deployments,statefulsets", "-o", "json")
-        items: list[Object] = json.loads(output)["items"]
-        return items
+        return self._list_in_namespace("deployments", "statefulsets")
 
     def workloads_of_cluster(self) -> list[Object]:
         """Return the Deployments and StatefulSets in all namespaces."""
-        items: list[Object] = json.loads(self._kubectl("get", "deployments,statefulsets", "-A", "-o", "json"))["items"]
-        return items
+        return self._list("deployments", "statefulsets")
 
     def filter_running(self, workloads: list[Object]) -> list[Object]:
         """Return the given workloads that belong to this system and that holdfast has not scaled to zero."""
@@ -94,7 +107,7 @@ class DeployedSystem:
         names = self.system.delivery.get("cronjobs")
         if not names:
             return []
-        cronjobs = json.loads(self._kubectl_in_namespace("get", "cronjobs", "-o", "json"))["items"]
+        cronjobs = self._list_in_namespace("cronjobs")
         return [cronjob for cronjob in cronjobs if cronjob["metadata"]["name"] in names]
 
     def suspend_cronjobs(self, *, suspended: bool) -> None:
@@ -112,8 +125,7 @@ class DeployedSystem:
         Then delete the pods that an operator created. While the operator was running, it would have replaced them.
         """
         operator_pods = [name for kind, name in self._awaited_objects if kind == "Pod"]
-        unfinished_only = "--field-selector=status.phase!=Succeeded,status.phase!=Failed"
-        pods = json.loads(self._kubectl_in_namespace("get", "pods", unfinished_only, "-o", "json"))["items"]
+        pods = self._list_in_namespace("pods", fields="status.phase!=Succeeded,status.phase!=Failed")
         if names := ownership.pods_of(workloads, pods):
             self._kubectl_in_namespace(
                 "wait", "--for=delete", "pods", *names, f"--timeout={scale_timeout(READY_WITHIN_S):.0f}s"
@@ -127,12 +139,11 @@ class DeployedSystem:
         A pod that has not started since its node was powered on is not ready, whatever its status says. With
         `require_scaled_up`, neither is a workload that holdfast has scaled to zero.
         """
-        output = self._kubectl_in_namespace("get", "deployments,statefulsets,jobs,pods", "-o", "json")
-        items = json.loads(output)["items"]
+        items = self._list_in_namespace("deployments", "statefulsets", "jobs", "pods")
         for namespace in self.system.delivery.get("other_namespaces", []):
-            items += json.loads(self._kubectl("--namespace", namespace, "get", "deployments", "-o", "json"))["items"]
+            items += self._list("deployments", namespace=namespace)
         if any(kind == "Backup" for kind, _ in self._awaited_objects) and items:  # otherwise the CRD may be missing
-            items += json.loads(self._kubectl_in_namespace("get", BACKUPS, "-o", "json"))["items"]
+            items += self._list_in_namespace(_BACKUPS_IN_API)
         objects = {(item["kind"], item["metadata"]["name"]): item for item in items}
         problems: list[str] = []
         if require_scaled_up:

@@ -17,7 +17,9 @@ from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.limits import scale_timeout
 from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.clusters.base import ImageArchive
+from holdfast.kube import ApiError
 from holdfast.programs.commands import CommandFailed
+from holdfast_lab import api
 from holdfast_lab.embedded import addons, kubeadm, readiness, seed, thin_archive
 from holdfast_lab.embedded.layout import HERE, EmbeddedNode
 from holdfast_lab.embedded.nodes import NodeContainers
@@ -245,10 +247,13 @@ class EmbeddedCluster:
         """
         timeout = scale_timeout(3 * TIMEOUT_S)
         deadline = time.monotonic() + timeout
-        missing = ["the API server"]
+        missing: list[str] = []
         while time.monotonic() < deadline:
-            if self.api_is_ready() and not (missing := self.not_ready(since)):
-                return
+            missing = self.not_ready(since)
+            if not missing:
+                if self.api_is_ready():
+                    return
+                missing = ["the API server"]
             SYSTEM_CLOCK.sleep(0.5)  # poll interval
         raise Refusal(
             f"The cluster did not become ready within {timeout:.0f} s: {', '.join(missing[:5])}.",
@@ -258,17 +263,9 @@ class EmbeddedCluster:
 
     def not_ready(self, since: float = 0.0) -> list[str]:
         """Return the names of the nodes and add-ons that are not ready, ignoring any status older than `since`."""
+        kinds = ("nodes", "pods", "deployments", "daemonsets")
         try:
-            output = self.kubectl(
-                "get",
-                "nodes,pods,deployments,daemonsets",
-                "-A",
-                "-o",
-                "json",
-                f"--request-timeout={scale_timeout(5):.1f}s",
-            )
-        except (CommandFailed, subprocess.TimeoutExpired):
+            objects = api.list_objects(self.containers.folders.kubeconfig, kinds)
+        except (Refusal, ApiError):
             return ["the API server"]
-        return readiness.unready_components(
-            json.loads(output)["items"], [node.name for node in self.containers.nodes], since
-        )
+        return readiness.unready_components(objects, [node.name for node in self.containers.nodes], since)

@@ -14,13 +14,14 @@ import pytest
 from holdfast.base.errors import Refusal
 from holdfast.base.progress import ProgressReporter
 from holdfast.clusters.base import ImageArchive
-from holdfast_lab import delivery, kubectl
+from holdfast_lab import delivery
 from holdfast_lab.embedded import host, network, nodes, platform, system_images
 from holdfast_lab.embedded.layout import Folders
 from holdfast_lab.embedded.platform import EmbeddedProvider
 from holdfast_lab.embedded.podman import Podman
 from holdfast_lab.outside import SystemExternalServers
 from holdfast_lab.systems import LABEL, SETUPS, ExampleSystem
+from support.tests.lab.fake_cluster_access import replace_kubectl
 
 SETUP = ExampleSystem("outside", SETUPS)
 NAMES = ["pages.outside.test", "sessions.outside.test"]
@@ -105,7 +106,7 @@ def test_down_leaves_no_container_no_mount_and_no_data(here: Host) -> None:
 def test_a_setups_servers_are_removed_even_if_its_namespace_is_gone(
     here: Host, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(kubectl, "run", lambda *_, **__: '{"items": []}')
+    replace_kubectl(monkeypatch, lambda *_, **__: '{"items": []}')
     here.bring_up()
     delivery.remove(SETUP, here.provider)
     assert (here.containers, [name for name in NAMES if here.disk(name).exists()]) == ({}, [])
@@ -119,7 +120,7 @@ def test_servers_stop_with_their_setup_and_keep_their_data(here: Host, monkeypat
         "metadata": {"name": "django", "namespace": "outside", "labels": {LABEL: "outside"}},
     }
     website["spec"] = {"replicas": 2, "selector": {"matchLabels": {"app": "django"}}}
-    monkeypatch.setattr(kubectl, "run", lambda *_, **__: json.dumps({"items": [website]}))
+    replace_kubectl(monkeypatch, lambda *_, **__: json.dumps({"items": [website]}))
     here.bring_up()
     (here.disk(NAMES[0]) / "rows").touch()
     delivery.scale_to_zero([SETUP], here.provider, ProgressReporter())

@@ -19,10 +19,11 @@ from holdfast.clusters.asleep import FORMER_REPLICAS_ANNOTATION
 from holdfast.clusters.base import ClusterStatus
 from holdfast.profiles import known_profiles, load_profile
 from holdfast.profiles.actions import placeholders
-from holdfast_lab import delivery, kubectl, manifests, systems
+from holdfast_lab import delivery, manifests, systems
 from holdfast_lab.embedded import system_images
 from holdfast_lab.embedded.platform import EmbeddedProvider
 from holdfast_lab.systems import ALL, LABEL, SETUPS, ExampleSystem
+from support.tests.lab.fake_cluster_access import replace_kubectl
 
 SETUP = pytest.mark.parametrize("setup", systems.named(ALL, SETUPS), ids=lambda setup: setup.name)
 Object = dict[str, Any]
@@ -247,7 +248,7 @@ def test_an_operator_is_stopped_before_the_pods_that_it_would_recreate(monkeypat
         asked.append(" ".join(arguments))
         return json.dumps({"items": [operator]})
 
-    monkeypatch.setattr(kubectl, "run", answer)
+    replace_kubectl(monkeypatch, answer)
     delivery.scale_to_zero([ExampleSystem("cnpg", SETUPS)], EmbeddedProvider(), ProgressReporter())
     first, then = asked[-2:]
     assert "wait --for=delete pods operator --timeout" in first
