@@ -24,8 +24,13 @@ from holdfast_lab.embedded.podman import Podman
 
 DEBIAN = "bookworm"
 # Man pages, documentation and translations are a third of a small system, and useless in a container.
+_EXCLUDED_FOLDERS = [f"/usr/share/{name}" for name in ("man", "doc", "locale", "info", "lintian")]
+_DPKG_SETTINGS = "".join(f"path-exclude={folder}/*\\n" for folder in _EXCLUDED_FOLDERS)
+# mmdebstrap's --dpkgopt would do the same, but it starts a Python filter for each essential package. These are
+# extracted without dpkg, so their excluded files are deleted afterwards.
 DPKG_EXCLUDE_FLAGS = [
-    f"--dpkgopt=path-exclude=/usr/share/{folder}/*" for folder in ("man", "doc", "locale", "info", "lintian")
+    f"--extract-hook=printf '{_DPKG_SETTINGS}' > \"$1/etc/dpkg/dpkg.cfg.d/excludes\"",
+    *(f'--customize-hook=rm -rf "$1{folder}"/*' for folder in _EXCLUDED_FOLDERS),
 ]
 BASE_PACKAGES = (
     "bash",

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 from collections.abc import Sequence
 from concurrent.futures import Future, ThreadPoolExecutor
 from pathlib import Path
@@ -15,6 +16,7 @@ from holdfast_lab.embedded.images import BASE_IMAGE, PREFIX, Recipe
 from holdfast_lab.embedded.layout import HERE, Folders
 from holdfast_lab.embedded.routes import InstallRoute
 
+_NICE_INCREMENT = 10
 _COMMON_RECIPES = (
     # Python for the NetworkPolicy agent and the volume provisioner, whose code comes in ConfigMaps.
     Recipe([f"{PREFIX}/agent:1"], f"FROM {BASE_IMAGE}:1\nENV PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin\n"),
@@ -60,7 +62,8 @@ def prepare(
         route.build(steps)
         _archive(route, folders, steps)
 
-    with ThreadPoolExecutor() as pool:
+    # The systems' images have a lower priority, so that the cluster's own can be imported while they are still built.
+    with ThreadPoolExecutor() as pool, ThreadPoolExecutor(initializer=_lower_priority) as low_priority_pool:
         packages = pool.submit(host.install_packages, steps, bootstrap)
         try:
             downloaded = routes.try_routes(candidates, lambda route: route.download(steps), steps)
@@ -70,13 +73,18 @@ def prepare(
             raise
         packages.result()
         futures[0].result()  # if the base image cannot be built, trying another route would not help
-        futures.append(pool.submit(archives))
+        futures.append(low_priority_pool.submit(archives))
         route = routes.try_routes(downloaded, build, steps)[0]
         if nodes:
             seed.seed(cluster_archives(route, folders, steps), images.node_root(folders, steps), folders)
         for future in futures:
             future.result()
     return route
+
+
+def _lower_priority() -> None:
+    """Raise the nice value of this thread. On Linux, only the threads and processes that it starts inherit it."""
+    os.nice(_NICE_INCREMENT)
 
 
 def has_metrics(folders: Folders) -> bool:
