@@ -16,6 +16,7 @@ from hamcrest import equal_to
 from holdfast.base.paths import workspace_dir
 from holdfast.base.waiting import eventually
 from holdfast.clusters import choice
+from holdfast.kube import Cluster
 from holdfast.kube.workloads import is_ready
 
 _RELEASE = "chaostoolkit==1.19.0"
@@ -64,6 +65,16 @@ def chaos_toolkit(kubectl: str) -> tuple[float, float]:
     return total_s - sum(states[when]["probes"][1]["duration"] for when in ("before", "after")), total_s
 
 
+def wait_until_all_ready() -> None:
+    """Wait until every member is Ready, which is some seconds after it has begun to stream."""
+    cluster = choice.choose_cluster().connect()
+    eventually(lambda _: _ready_members(cluster), equal_to(_MEMBERS), _READY_TIMEOUT_S, "The database is not healthy")
+
+
+def _ready_members(cluster: Cluster) -> int:
+    return sum(map(is_ready, cluster.list("pods", _NAMESPACE)))
+
+
 @contextmanager
 def incomplete_for() -> Iterator[list[float]]:
     """Yield a list that, after the block, holds one value: the seconds for which any member was missing or
@@ -71,16 +82,12 @@ def incomplete_for() -> Iterator[list[float]]:
     """
     cluster, ended, missing = choice.choose_and_export(lambda _: None).connect(), threading.Event(), list[float]()
 
-    def ready() -> int:
-        return sum(map(is_ready, cluster.list("pods", _NAMESPACE)))
-
     def watch() -> None:
         while not ended.wait(0.2):
-            if ready() < _MEMBERS:
+            if _ready_members(cluster) < _MEMBERS:
                 missing.append(time.monotonic())
 
-    # A member streams some seconds before it is Ready: that time belongs to the fault before this one.
-    eventually(lambda _: ready(), equal_to(_MEMBERS), _READY_TIMEOUT_S, "The database is not whole")
+    wait_until_all_ready()  # that time belongs to the previous fault
     (thread := threading.Thread(target=watch)).start()
     seconds: list[float] = []
     try:

@@ -16,6 +16,7 @@ from holdfast.base.paths import workspace_dir
 from holdfast.report.folders import RUN_DIR_VARIABLE
 from holdfast.report.outages import FaultOutage, read_fault_outages
 from holdfast.report.verdict import read_raw_results
+from support.tests.bench import host_cpu
 
 HOLDFAST, BEHAVE = (str(Path(sys.executable).with_name(name)) for name in ("holdfast", "behave"))
 
@@ -23,7 +24,9 @@ HOLDFAST, BEHAVE = (str(Path(sys.executable).with_name(name)) for name in ("hold
 @dataclass(frozen=True)
 class Timed:
     seconds: float
+    to_first_step: float
     to_verdict: float  # seconds until it was printed; the report follows
+    cpu_seconds: float  # of the whole host, including the cluster
     busy: float  # share of the host's CPU time that was not idle
     scenarios: int  # that ran
     red: list[str]
@@ -31,23 +34,25 @@ class Timed:
     failures: list[FaultOutage]
 
 
-def timed(*command: str, profile: str = "") -> Timed:
+def timed(*command: str, profile: str = "", workspace: Path | None = None) -> Timed:
     """Runs `holdfast test` or `behave`, and keeps what it printed. Ends the benchmark when it has run no scenario."""
     (output_root := Path(tempfile.gettempdir(), "holdfast-bench")).mkdir(exist_ok=True)
     folder = Path(tempfile.mkdtemp(prefix=f"{time.strftime('%H%M%S')}-{profile}-", dir=output_root))
     variables = {**os.environ, RUN_DIR_VARIABLE: str(folder / "run"), "HOLDFAST_PROFILE": profile}
     log, results = folder / "output.log", folder / "run" / "results"
     started, idle, verdict_at = time.time(), _idle_s(), 0.0
+    cpu_before = host_cpu.used_seconds()
     piped = {"stdout": subprocess.PIPE, "stderr": subprocess.STDOUT, "text": True}
     with (
         log.open("w", buffering=1) as output,
-        subprocess.Popen(command, cwd=workspace_dir(), env=variables, **piped) as process,
+        subprocess.Popen(command, cwd=workspace or workspace_dir(), env=variables, **piped) as process,
     ):
         for line in process.stdout:
             output.write(f"{time.time() - started:6.1f} {line}")
             if line.startswith("... building the report"):
                 verdict_at = time.time()
     finished = time.time()
+    cpu_seconds = host_cpu.used_seconds() - cpu_before
     busy = 1 - (_idle_s() - idle) / (finished - started)
     ran = [result for result in read_raw_results(results) if result["status"] != "skipped" and "steps" in result]
     if not ran:
@@ -64,14 +69,17 @@ def timed(*command: str, profile: str = "") -> Timed:
         for result in ran
         if result["status"] != "passed"
     ]
+    first_step_at = min(result["steps"][0]["start"] for result in ran) / 1000
     return Timed(
-        finished - started,
-        (verdict_at or finished) - started,
-        busy,
-        len(ran),
-        failed,
-        phases,
-        read_fault_outages(results),
+        seconds=finished - started,
+        to_first_step=first_step_at - started,
+        to_verdict=(verdict_at or finished) - started,
+        cpu_seconds=cpu_seconds,
+        busy=busy,
+        scenarios=len(ran),
+        red=failed,
+        phases=phases,
+        failures=read_fault_outages(results),
     )
 
 
