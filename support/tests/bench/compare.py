@@ -1,4 +1,4 @@
-"""Compares two commits in alternating runs: `python -m support.tests.bench.compare --help`. It judges nothing."""
+"""Compares two commits in alternating runs: `python -m support.tests.bench.compare --help`."""
 
 from __future__ import annotations
 
@@ -17,10 +17,10 @@ from statistics import median
 from holdfast.base.paths import workspace_dir
 from holdfast_lab import commands, kubectl
 from support.tests.bench import host_cpu, rival
-from support.tests.bench.timed import HOLDFAST, Timed, timed
+from support.tests.bench.timed import Timed, timed
 
 _HOLDFAST_IN_CLONE = (".ci/uv", "run", "--no-dev", "holdfast")
-_CPU_MODES = {"all": nullcontext, "half": host_cpu.halved}
+_CPU_MODES = {"full": nullcontext, "half": host_cpu.halved}
 
 Figures = dict[str, float]
 
@@ -42,8 +42,10 @@ class Clone:
         subprocess.run(["git", "checkout", "--quiet", self.commit], cwd=self.workspace, check=True)
 
     def activate(self) -> None:
-        """Make this clone's caches those of all later commands."""
+        """Point all later commands at this clone's caches and cluster state."""
         os.environ["XDG_CACHE_HOME"] = str(self.folder / "cache")
+        os.environ["npm_config_cache"] = str(self.folder / "cache" / "npm")  # noqa: SIM112 (npm's own spelling)
+        os.environ["HOLDFAST_STATE"] = str(self.folder / "state")
 
     def run(self, *arguments: str) -> None:
         subprocess.run([*_HOLDFAST_IN_CLONE, *arguments], cwd=self.workspace, check=True, stdout=subprocess.DEVNULL)
@@ -54,7 +56,7 @@ class Clone:
 
 
 def first_run(clone: Clone, cpu_modes: Sequence[str]) -> Figures:
-    """Time the README's first command on a fresh clone with empty caches."""
+    """Time the README's first command on a fresh clone with empty caches. The host's Debian packages stay installed."""
     figures = {}
     for mode in cpu_modes:
         clone.run("down", "--purge")
@@ -63,8 +65,8 @@ def first_run(clone: Clone, cpu_modes: Sequence[str]) -> Figures:
         with _CPU_MODES[mode]():
             run = timed(*_HOLDFAST_IN_CLONE, "test", "--tags", "@smoke", workspace=clone.workspace)
         if _has_passed(run):
-            figures[f"{mode}: command to report, s"] = run.seconds
-            figures[f"{mode}: CPU, s"] = run.cpu_seconds
+            figures[f"{mode} CPU: command to report, s"] = run.seconds
+            figures[f"{mode} CPU: CPU seconds"] = run.cpu_seconds
     return figures
 
 
@@ -83,12 +85,12 @@ def killed(clone: Clone, cpu_modes: Sequence[str]) -> Figures:
             run = clone.time_installed("test", "--name", "leading database is killed", profile="patroni")
         if _has_passed(run):
             outage = run.failures[0].outage
-            figures[f"{mode}: CPU, s"] = run.cpu_seconds
-            figures[f"{mode}: command to first step, s"] = run.to_first_step
-            figures[f"{mode}: command to verdict, s"] = run.to_verdict
-            figures[f"{mode}: Chaos Toolkit until the replicas stream, s"] = until_replicas_stream
-            figures[f"{mode}: holdfast divided by Chaos Toolkit"] = run.to_verdict / until_replicas_stream
-            figures[f"{mode}: distance between the bounds, ms"] = 1000 * (outage.most - outage.least)
+            figures[f"{mode} CPU: CPU seconds"] = run.cpu_seconds
+            figures[f"{mode} CPU: command to first step, s"] = run.to_first_step
+            figures[f"{mode} CPU: command to verdict, s"] = run.to_verdict
+            figures[f"{mode} CPU: Chaos Toolkit until the replicas stream, s"] = until_replicas_stream
+            figures[f"{mode} CPU: holdfast divided by Chaos Toolkit"] = run.to_verdict / until_replicas_stream
+            figures[f"{mode} CPU: uncertainty of the measured outage, ms"] = 1000 * (outage.most - outage.least)
     return figures
 
 
@@ -96,15 +98,15 @@ _BENCHMARKS = {"first_run": first_run, "killed": killed}
 
 
 def _has_passed(run: Timed) -> bool:
-    """Return whether all scenarios of a run have passed, and print those that have not."""
-    for message in run.red:
-        print(f"Left out, because a scenario failed: {message}", flush=True)  # noqa: T201
-    return not run.red
+    """Return whether a run has passed, and print why if it has not."""
+    if run.exit_code:
+        print(f"Left out: a run that exited with code {run.exit_code}.", *run.red, sep="\n", flush=True)  # noqa: T201
+    return not run.exit_code
 
 
 def _table(old: Clone, new: Clone, samples: dict[Clone, dict[str, list[float]]]) -> Iterator[str]:
     """Yield a Markdown table with the median and range of each figure, and the ratio of the medians."""
-    yield f"| CPU and figure | {old.commit} | {new.commit} | ratio |"
+    yield f"| measurement | {old.commit} | {new.commit} | ratio |"
     yield "|---|---|---|---|"
     for name in dict.fromkeys([*samples[old], *samples[new]]):
         before, after = samples[old][name], samples[new][name]
@@ -120,13 +122,19 @@ def _summary(values: Sequence[float]) -> str:
 
 def _parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(
-        description="Compares two commits in alternating runs. It needs root, and removes your embedded cluster."
+        description="Compares two commits in alternating runs. It needs root, and no embedded cluster may exist."
     )
     parser.add_argument("benchmark", choices=_BENCHMARKS)
     parser.add_argument("old", help="the commit to compare with")
     parser.add_argument("new", nargs="?", default="HEAD", help="the commit to measure (default: HEAD)")
     parser.add_argument("--rounds", type=int, default=3, help="how often each commit runs (default: 3)")
-    parser.add_argument("--cpu", nargs="+", choices=_CPU_MODES, default=[*_CPU_MODES], help="default: both")
+    parser.add_argument(
+        "--cpu",
+        nargs="+",
+        choices=_CPU_MODES,
+        default=[*_CPU_MODES],
+        help="run with the full CPU, half of it, or both (default)",
+    )
     return parser.parse_args()
 
 
@@ -135,7 +143,6 @@ def main() -> None:
     os.environ["HOLDFAST_PLATFORM"] = "embedded"
     for name in ("HOLDFAST_CACHE", "HOLDFAST_PROFILE", "UV_CACHE_DIR", "VIRTUAL_ENV"):
         os.environ.pop(name, None)
-    subprocess.run([HOLDFAST, "down"], check=True, stdout=subprocess.DEVNULL)
     root = Path(tempfile.gettempdir(), "holdfast-bench")  # the caches stay here for the next comparison
     old, new = (Clone(_short_hash(getattr(options, side)), root / side) for side in ("old", "new"))
     samples: dict[Clone, dict[str, list[float]]] = {old: defaultdict(list), new: defaultdict(list)}

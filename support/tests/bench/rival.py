@@ -87,7 +87,7 @@ def incomplete_for() -> Iterator[list[float]]:
             if _ready_members(cluster) < _MEMBERS:
                 missing.append(time.monotonic())
 
-    wait_until_all_ready()  # that time belongs to the previous fault
+    wait_until_all_ready()  # do not count the recovery from the previous fault
     (thread := threading.Thread(target=watch)).start()
     seconds: list[float] = []
     try:

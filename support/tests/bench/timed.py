@@ -23,6 +23,7 @@ HOLDFAST, BEHAVE = (str(Path(sys.executable).with_name(name)) for name in ("hold
 
 @dataclass(frozen=True)
 class Timed:
+    exit_code: int
     seconds: float
     to_first_step: float
     to_verdict: float  # seconds until it was printed; the report follows
@@ -71,6 +72,7 @@ def timed(*command: str, profile: str = "", workspace: Path | None = None) -> Ti
     ]
     first_step_at = min(result["steps"][0]["start"] for result in ran) / 1000
     return Timed(
+        exit_code=process.returncode,
         seconds=finished - started,
         to_first_step=first_step_at - started,
         to_verdict=(verdict_at or finished) - started,
