@@ -2,36 +2,48 @@
 
 from __future__ import annotations
 
+import json
 import os
 from collections.abc import Sequence
 from functools import lru_cache
 from pathlib import Path
 
-from holdfast.kube import Cluster
+from holdfast.base.errors import Refusal
+from holdfast.base.limits import scale_timeout
+from holdfast.kube.client import Transport
+from holdfast.kube.errors import Unreachable
 from holdfast.kube.kinds import Json, kind_of
 
 
-def list_objects(kubeconfig: Path, kinds: Sequence[str], namespace: str | None = None, fields: str = "") -> list[Json]:
-    """Return the objects of these kinds in a namespace, or in all if it is None. `fields` is a field selector.
+def list_objects(
+    kubeconfig: Path, kinds: Sequence[str], namespace: str | None = None, fields: str = "", *, within: float
+) -> list[Json]:
+    """Return the objects of these kinds in a namespace, or in all if it is None. Raises ApiError.
 
-    Raises Refusal if no connection can be opened, and ApiError if a request fails.
+    `fields` is a field selector, and `within` is the timeout of each request in seconds.
     """
-    cluster = _client(kubeconfig)
+    timeout = scale_timeout(within)
+    content = kubeconfig.read_bytes() if kubeconfig.exists() else b""
+    transport = _connect(kubeconfig, timeout, content, os.getpid())
     objects = []
-    for kind in kinds:
-        for item in cluster.list(kind, namespace, fields=fields):
-            item.setdefault("kind", kind_of(kind).name)  # a list of built-in objects names their kind only once
+    for kind in map(kind_of, kinds):
+        body = transport.send("GET", kind.path(namespace), {"fieldSelector": fields}, None, "application/json", timeout)
+        for item in json.loads(body).get("items") or []:
+            item.setdefault("kind", kind.name)  # a list of built-in objects names their kind only once
             objects.append(item)
     return objects
 
 
-def _client(kubeconfig: Path) -> Cluster:
-    """Return a client that is reused until the cluster is recreated. A forked process gets its own."""
-    content = kubeconfig.read_bytes() if kubeconfig.exists() else b""
-    return _connect(kubeconfig, content, os.getpid())
+@lru_cache(maxsize=2)
+def _connect(kubeconfig: Path, timeout: float, _content: bytes, _process_id: int) -> Transport:
+    """Open a connection, or raise Unreachable.
 
+    The unused arguments are part of the cache key, so that a recreated cluster and a forked process get a new one.
+    """
+    from holdfast.kube.connecting import open_transport  # slow to import
 
-@lru_cache(maxsize=1)
-def _connect(kubeconfig: Path, _content: bytes, _process_id: int) -> Cluster:
-    """Open a connection. The unused arguments are part of the cache key."""
-    return Cluster.connect(kubeconfig, None)
+    try:
+        transport, _ = open_transport(kubeconfig, None, timeout)
+    except Refusal as refusal:  # its remedy is for a user's own cluster
+        raise Unreachable(0, "no connection to the API server", refusal.sentence.rstrip(".")) from refusal
+    return transport

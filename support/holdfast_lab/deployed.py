@@ -22,7 +22,7 @@ from holdfast_lab.systems import ExampleSystem
 READY_WITHIN_S = 180.0
 MISSING = "is missing"
 BACKUPS = "backups.postgresql.cnpg.io"  # for kubectl
-_BACKUPS_IN_API = "postgresql.cnpg.io/v1/backups"
+_BACKUPS_API_RESOURCE = "postgresql.cnpg.io/v1/backups"
 Object = dict[str, Any]
 
 
@@ -55,7 +55,7 @@ class DeployedSystem:
     def _list(self, *kinds: str, namespace: str | None = None, fields: str = "") -> list[Object]:
         """Return the objects of these kinds in a namespace, or in all. Raises Refusal if they cannot be read."""
         try:
-            return api.list_objects(self.platform.kubeconfig, kinds, namespace, fields)
+            return api.list_objects(self.platform.kubeconfig, kinds, namespace, fields, within=READY_WITHIN_S)
         except ApiError as error:
             raise Refusal(
                 f"The state of {self.system.name} could not be read: {error}.",
@@ -143,7 +143,7 @@ class DeployedSystem:
         for namespace in self.system.delivery.get("other_namespaces", []):
             items += self._list("deployments", namespace=namespace)
         if any(kind == "Backup" for kind, _ in self._awaited_objects) and items:  # otherwise the CRD may be missing
-            items += self._list_in_namespace(_BACKUPS_IN_API)
+            items += self._list_in_namespace(_BACKUPS_API_RESOURCE)
         objects = {(item["kind"], item["metadata"]["name"]): item for item in items}
         problems: list[str] = []
         if require_scaled_up:

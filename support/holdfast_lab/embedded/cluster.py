@@ -265,7 +265,7 @@ class EmbeddedCluster:
         """Return the names of the nodes and add-ons that are not ready, ignoring any status older than `since`."""
         kinds = ("nodes", "pods", "deployments", "daemonsets")
         try:
-            objects = api.list_objects(self.containers.folders.kubeconfig, kinds)
-        except (Refusal, ApiError):
-            return ["the API server"]
+            objects = api.list_objects(self.containers.folders.kubeconfig, kinds, within=5)
+        except ApiError as error:
+            return [f"the API server ({error.message})"]
         return readiness.unready_components(objects, [node.name for node in self.containers.nodes], since)

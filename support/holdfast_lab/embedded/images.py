@@ -26,8 +26,8 @@ DEBIAN = "bookworm"
 # Man pages, documentation and translations are a third of a small system, and useless in a container.
 _EXCLUDED_FOLDERS = [f"/usr/share/{name}" for name in ("man", "doc", "locale", "info", "lintian")]
 _DPKG_SETTINGS = "".join(f"path-exclude={folder}/*\\n" for folder in _EXCLUDED_FOLDERS)
-# mmdebstrap's --dpkgopt would do the same, but it starts a Python filter for each essential package. These are
-# extracted without dpkg, so their excluded files are deleted afterwards.
+# mmdebstrap's --dpkgopt would do the same, but it starts a Python filter for each essential package. Essential packages
+# are unpacked before dpkg runs, so the other hooks delete their excluded files at the end.
 DPKG_EXCLUDE_FLAGS = [
     f"--extract-hook=printf '{_DPKG_SETTINGS}' > \"$1/etc/dpkg/dpkg.cfg.d/excludes\"",
     *(f'--customize-hook=rm -rf "$1{folder}"/*' for folder in _EXCLUDED_FOLDERS),

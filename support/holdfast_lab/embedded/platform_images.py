@@ -16,7 +16,7 @@ from holdfast_lab.embedded.images import BASE_IMAGE, PREFIX, Recipe
 from holdfast_lab.embedded.layout import HERE, Folders
 from holdfast_lab.embedded.routes import InstallRoute
 
-_NICE_INCREMENT = 10
+_NICE_INCREMENT = 5  # a third of the usual CPU weight, so that other programs on the host cannot starve a build
 _COMMON_RECIPES = (
     # Python for the NetworkPolicy agent and the volume provisioner, whose code comes in ConfigMaps.
     Recipe([f"{PREFIX}/agent:1"], f"FROM {BASE_IMAGE}:1\nENV PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin\n"),
@@ -62,7 +62,7 @@ def prepare(
         route.build(steps)
         _archive(route, folders, steps)
 
-    # The systems' images have a lower priority, so that the cluster's own can be imported while they are still built.
+    # Build the examples' images at low priority, so that the cluster's images finish first and are imported meanwhile.
     with ThreadPoolExecutor() as pool, ThreadPoolExecutor(initializer=_lower_priority) as low_priority_pool:
         packages = pool.submit(host.install_packages, steps, bootstrap)
         try:
@@ -83,7 +83,7 @@ def prepare(
 
 
 def _lower_priority() -> None:
-    """Raise the nice value of this thread. On Linux, only the threads and processes that it starts inherit it."""
+    """Raise the nice value of this thread. On Linux, nice is per thread, and its children inherit it."""
     os.nice(_NICE_INCREMENT)
 
 

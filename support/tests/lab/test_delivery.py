@@ -24,7 +24,7 @@ from holdfast_lab.embedded.platform import EmbeddedProvider
 from holdfast_lab.freshness import unready_reason
 from holdfast_lab.systems import ALL, LABEL, ExampleSystem, all_systems, named
 from support.tests.acceptance.conftest import SYSTEMS
-from support.tests.lab.fake_cluster_access import replace_kubectl
+from support.tests.lab.cluster_access import fake_cluster_access
 
 SHOP = ExampleSystem("jewelry-shop")
 ROOMS = ExampleSystem("two-rooms", SYSTEMS)
@@ -69,7 +69,7 @@ def test_a_pod_status_from_before_a_power_cut_does_not_count_as_ready(monkeypatc
     }
     others = [{**pod, "metadata": {"name": "stranger-1"}}, {**pod, "spec": {"nodeName": "holdfast-1"}}]
     listed = json.dumps({"items": [_workload(), pod, *others]})
-    replace_kubectl(monkeypatch, lambda *_, **__: listed)
+    fake_cluster_access(monkeypatch, lambda *_, **__: listed)
     platform = MagicMock()
     start = freshness.to_unix_time(started)
 
@@ -144,7 +144,7 @@ class FakeKubectl:
 @pytest.fixture
 def fake_kubectl(monkeypatch: pytest.MonkeyPatch) -> FakeKubectl:
     fake = FakeKubectl()
-    replace_kubectl(monkeypatch, fake)
+    fake_cluster_access(monkeypatch, fake)
     monkeypatch.setattr(system_images, "archives", lambda *_: [ImageArchive(SHOP.folder / "x.tar", "build-2")])
     return fake
 
@@ -179,7 +179,7 @@ def test_the_restore_namespace_is_removed_with_its_system(monkeypatch: pytest.Mo
     assert (made["name"], made["labels"]["holdfast.dev/restores"]) == ("jewelry-shop-restore", "jewelry-shop")
     theirs = {"name": "team-restore", "labels": {"holdfast.dev/restores": "jewelry-shop"}}
     run = MagicMock(return_value='{"items": []}')
-    replace_kubectl(monkeypatch, run)
+    fake_cluster_access(monkeypatch, run)
     monkeypatch.setattr(delivery._Deployer, "_all_namespaces", lambda _: [own, made, theirs])
     _deployer().remove()
     assert run.call_args.args[1][:5] == ("delete", "namespace", own["name"], made["name"], "--ignore-not-found")
@@ -363,7 +363,7 @@ def test_replica_counts_changed_by_a_sabotage_are_restored(monkeypatch: pytest.M
         calls.append(" ".join(arguments))
         return json.dumps({"items": [item, other]}) if arguments[0] == "get" else ""
 
-    replace_kubectl(monkeypatch, answer)
+    fake_cluster_access(monkeypatch, answer)
     delivery.restore_replica_counts(EmbeddedProvider())
     assert calls[1] == "--namespace kube-system scale deployment/m --replicas=2"
     assert not any("deployment/n" in command_line for command_line in calls)
@@ -371,7 +371,7 @@ def test_replica_counts_changed_by_a_sabotage_are_restored(monkeypatch: pytest.M
 
 def test_the_namespace_is_labelled_with_its_system(monkeypatch: pytest.MonkeyPatch) -> None:
     rendered = "{kind: Namespace, metadata: {name: two-rooms}}\n---\n{kind: Service, metadata: {name: hall}}"
-    replace_kubectl(monkeypatch, lambda *_, **__: rendered)
+    fake_cluster_access(monkeypatch, lambda *_, **__: rendered)
     namespace, service = delivery._Deployer(ROOMS, EmbeddedProvider()).rendered()
     assert namespace["metadata"]["labels"] == {LABEL: "two-rooms"}
     assert "labels" not in service["metadata"]

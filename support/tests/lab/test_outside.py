@@ -21,7 +21,7 @@ from holdfast_lab.embedded.platform import EmbeddedProvider
 from holdfast_lab.embedded.podman import Podman
 from holdfast_lab.outside import SystemExternalServers
 from holdfast_lab.systems import LABEL, SETUPS, ExampleSystem
-from support.tests.lab.fake_cluster_access import replace_kubectl
+from support.tests.lab.cluster_access import fake_cluster_access
 
 SETUP = ExampleSystem("outside", SETUPS)
 NAMES = ["pages.outside.test", "sessions.outside.test"]
@@ -106,7 +106,7 @@ def test_down_leaves_no_container_no_mount_and_no_data(here: Host) -> None:
 def test_a_setups_servers_are_removed_even_if_its_namespace_is_gone(
     here: Host, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    replace_kubectl(monkeypatch, lambda *_, **__: '{"items": []}')
+    fake_cluster_access(monkeypatch, lambda *_, **__: '{"items": []}')
     here.bring_up()
     delivery.remove(SETUP, here.provider)
     assert (here.containers, [name for name in NAMES if here.disk(name).exists()]) == ({}, [])
@@ -120,7 +120,7 @@ def test_servers_stop_with_their_setup_and_keep_their_data(here: Host, monkeypat
         "metadata": {"name": "django", "namespace": "outside", "labels": {LABEL: "outside"}},
     }
     website["spec"] = {"replicas": 2, "selector": {"matchLabels": {"app": "django"}}}
-    replace_kubectl(monkeypatch, lambda *_, **__: json.dumps({"items": [website]}))
+    fake_cluster_access(monkeypatch, lambda *_, **__: json.dumps({"items": [website]}))
     here.bring_up()
     (here.disk(NAMES[0]) / "rows").touch()
     delivery.scale_to_zero([SETUP], here.provider, ProgressReporter())

@@ -10,7 +10,7 @@ from holdfast.profiles import load_profile
 from holdfast_lab import delivery, hooks, systems
 from holdfast_lab.embedded.platform import EmbeddedProvider
 from holdfast_lab.systems import LABEL, SETUPS, ExampleSystem
-from support.tests.lab.fake_cluster_access import replace_kubectl
+from support.tests.lab.cluster_access import fake_cluster_access
 from support.tests.lab.test_delivery import FakeKubectl
 
 PATRONI = ExampleSystem("patroni", SETUPS)
@@ -25,7 +25,7 @@ THEIRS = {
 def fake_kubectl(monkeypatch):
     fake = FakeKubectl()
     fake.namespace, fake.workloads = {"name": PATRONI.namespace}, [THEIRS]
-    replace_kubectl(monkeypatch, fake)
+    fake_cluster_access(monkeypatch, fake)
     yield fake
     assert [command_line for command_line in fake.calls if "get " not in command_line] == []
 

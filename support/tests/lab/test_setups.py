@@ -23,7 +23,7 @@ from holdfast_lab import delivery, manifests, systems
 from holdfast_lab.embedded import system_images
 from holdfast_lab.embedded.platform import EmbeddedProvider
 from holdfast_lab.systems import ALL, LABEL, SETUPS, ExampleSystem
-from support.tests.lab.fake_cluster_access import replace_kubectl
+from support.tests.lab.cluster_access import fake_cluster_access
 
 SETUP = pytest.mark.parametrize("setup", systems.named(ALL, SETUPS), ids=lambda setup: setup.name)
 Object = dict[str, Any]
@@ -248,7 +248,7 @@ def test_an_operator_is_stopped_before_the_pods_that_it_would_recreate(monkeypat
         asked.append(" ".join(arguments))
         return json.dumps({"items": [operator]})
 
-    replace_kubectl(monkeypatch, answer)
+    fake_cluster_access(monkeypatch, answer)
     delivery.scale_to_zero([ExampleSystem("cnpg", SETUPS)], EmbeddedProvider(), ProgressReporter())
     first, then = asked[-2:]
     assert "wait --for=delete pods operator --timeout" in first
