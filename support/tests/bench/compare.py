@@ -143,6 +143,7 @@ def main() -> None:
     os.environ["HOLDFAST_PLATFORM"] = "embedded"
     for name in ("HOLDFAST_CACHE", "HOLDFAST_PROFILE", "UV_CACHE_DIR", "VIRTUAL_ENV"):
         os.environ.pop(name, None)
+    os.environ.pop("PYTHONDONTWRITEBYTECODE", None)  # otherwise every start would compile holdfast's own code
     root = Path(tempfile.gettempdir(), "holdfast-bench")  # the caches stay here for the next comparison
     old, new = (Clone(_short_hash(getattr(options, side)), root / side) for side in ("old", "new"))
     samples: dict[Clone, dict[str, list[float]]] = {old: defaultdict(list), new: defaultdict(list)}
