@@ -11,7 +11,7 @@ from pathlib import Path
 from holdfast.base.errors import Refusal
 from holdfast.base.limits import scale_timeout
 from holdfast.kube.client import Transport
-from holdfast.kube.errors import Unreachable
+from holdfast.kube.errors import ApiError, Unreachable
 from holdfast.kube.kinds import Json, kind_of
 
 
@@ -22,16 +22,28 @@ def list_objects(
 
     `fields` is a field selector, and `within` is the timeout of each request in seconds.
     """
-    timeout = scale_timeout(within)
-    content = kubeconfig.read_bytes() if kubeconfig.exists() else b""
-    transport = _connect(kubeconfig, timeout, content, os.getpid())
     objects = []
     for kind in map(kind_of, kinds):
-        body = transport.send("GET", kind.path(namespace), {"fieldSelector": fields}, None, "application/json", timeout)
+        body = _get(kubeconfig, kind.path(namespace), {"fieldSelector": fields}, within)
         for item in json.loads(body).get("items") or []:
             item.setdefault("kind", kind.name)  # a list of built-in objects names their kind only once
             objects.append(item)
     return objects
+
+
+def is_ready(kubeconfig: Path, *, within: float) -> bool:
+    """Return whether the API server's /readyz reports ok. `within` is the timeout in seconds."""
+    try:
+        return _get(kubeconfig, "/readyz", {}, within).strip() == b"ok"
+    except ApiError:
+        return False
+
+
+def _get(kubeconfig: Path, path: str, query: Json, within: float) -> bytes:
+    timeout = scale_timeout(within)
+    content = kubeconfig.read_bytes() if kubeconfig.exists() else b""
+    transport = _connect(kubeconfig, timeout, content, os.getpid())
+    return transport.send("GET", path, query, None, "application/json", timeout)
 
 
 @lru_cache(maxsize=2)

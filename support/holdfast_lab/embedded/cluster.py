@@ -28,6 +28,7 @@ from holdfast_lab.freshness import condition
 
 # Timeout in seconds for operations that take 1 to 10 s on two idle cores, and ten times as long on a busy host.
 TIMEOUT_S = 100.0
+_POLL_TIMEOUT_S = 5.0  # for one request about the readiness
 # Import attempts per image, in case containerd garbage-collects its layers meanwhile.
 _IMPORT_ATTEMPTS = 3
 
@@ -218,13 +219,9 @@ class EmbeddedCluster:
                 return
             SYSTEM_CLOCK.sleep(1.0)  # poll interval
 
-    def api_is_ready(self, within: float = 2.0) -> bool:
+    def api_is_ready(self, within: float = _POLL_TIMEOUT_S) -> bool:
         """Return whether the API server's /readyz reports ok. `within` is the timeout in seconds."""
-        try:
-            timeout = f"--request-timeout={scale_timeout(within):.1f}s"
-            return self.kubectl("get", "--raw", "/readyz", timeout, within=within + 2).strip() == "ok"
-        except (CommandFailed, subprocess.TimeoutExpired):
-            return False
+        return api.is_ready(self.containers.folders.kubeconfig, within=within)
 
     def wait_for_api(self) -> None:
         """Wait until the API server is ready. Raises Refusal on timeout."""
@@ -265,7 +262,7 @@ class EmbeddedCluster:
         """Return the names of the nodes and add-ons that are not ready, ignoring any status older than `since`."""
         kinds = ("nodes", "pods", "deployments", "daemonsets")
         try:
-            objects = api.list_objects(self.containers.folders.kubeconfig, kinds, within=5)
+            objects = api.list_objects(self.containers.folders.kubeconfig, kinds, within=_POLL_TIMEOUT_S)
         except ApiError as error:
             return [f"the API server ({error.message})"]
         return readiness.unready_components(objects, [node.name for node in self.containers.nodes], since)

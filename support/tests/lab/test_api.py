@@ -55,6 +55,7 @@ def test_reading_an_example_from_a_stopped_cluster_is_a_platform_failure(kubecon
 def test_a_stopped_cluster_is_not_ready_and_the_cause_is_named(kubeconfig_of_stopped_cluster):
     containers = MagicMock()
     containers.folders.kubeconfig = kubeconfig_of_stopped_cluster
+    assert not EmbeddedCluster(containers).api_is_ready()
     (problem,) = EmbeddedCluster(containers).not_ready()
     assert problem.startswith("the API server")
     assert "No cluster responds at https://127.0.0.1" in problem
