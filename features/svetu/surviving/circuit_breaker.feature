@@ -49,4 +49,5 @@ Feature: Circuit breaker for the listings service
       And customers are using the marketplace
       When the listings service fails for 40 seconds
       Then the listings service is tried again every 30 seconds until it works
+      And no requests fail
       And no pod of the monolith has restarted
