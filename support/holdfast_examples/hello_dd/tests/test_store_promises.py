@@ -6,6 +6,7 @@ import json
 from collections.abc import Mapping
 from dataclasses import replace
 from decimal import Decimal
+from pathlib import Path
 from typing import Any
 
 import pytest
@@ -371,4 +372,13 @@ def test_the_load_plan_has_two_pages_per_second_per_customer() -> None:
     store: Any = Store()
     plan = load.crowd(store, 100)
     assert (plan.rate, plan.seconds, plan.requests) == (200, 120, 15_000)
-    assert "1299.99" in plan.holds
+
+
+def test_the_load_plan_expects_a_price_that_no_other_product_has() -> None:
+    store: Any = Store()
+    product_id, price = load.crowd(store, 100).holds
+    initial_data = (Path(__file__).parents[1] / "manifests" / "store.sql").read_text()
+    assert product_id == "acc-1"
+    assert Decimal(price) > 0
+    assert "INSERT INTO pricing.prices" in initial_data
+    assert price not in initial_data
