@@ -70,6 +70,7 @@ class JourneyTraffic(Traffic):
     gone: set[str] = field(default_factory=set)  # the ledger names of the writes that a verdict has declared lost
     finished: Callable[[], Collection[str]] | None = None  # for background jobs: returns the {id} of each finished job
     count_journeys: Callable[[], int] | None = None  # for a long run, whose journal is not read until its end
+    _ingress_rate: float = field(default=0.0, init=False)  # journeys per second at all ingress addresses together
     _read_back_at: dict[tuple[int, str], float] = field(default_factory=dict)  # by write index and {id}
     _pagination_errors: dict[int, Unknown | None] = field(default_factory=dict)  # cached by write index
 
@@ -81,7 +82,7 @@ class JourneyTraffic(Traffic):
     def estimate_attempts(self, since: float) -> tuple[int, int]:
         """Estimate how many attempts the traffic has made since it started at the time `since`.
 
-        Return that number, and the total that it would reach if holdfast were killed now.
+        Return that number, and the highest total that it could reach if holdfast were killed now.
         """
         assert self.customer is not None
         assert self.probe is not None
@@ -96,8 +97,12 @@ class JourneyTraffic(Traffic):
         if self.count_journeys:
             so_far, elapsed = journalled + 1, 0.0  # its deadline is renewed all the time
         remaining_s = _ORPHANED_S if self.customer.system.left_data.has_janitor else max(0.0, MAX_PROBE_RUN_S - elapsed)
+        # The rate may have been raised since the journal was last read, and it stays raised after a kill.
+        peak_rate = max(self.probe.rate, self.customer.system.cap_rate(self.specification.max_rate))
+        extra_rate = peak_rate - self.probe.rate + self._ingress_rate
+        at_most = so_far + self.probe.rate * remaining_s + extra_rate * (elapsed + remaining_s)
         limit = len(self.trials) + self.allowed * len(runs) if self.allowed else inf
-        return int(min(limit, so_far)), int(min(limit, so_far + self.probe.rate * remaining_s))
+        return int(min(limit, so_far)), int(min(limit, at_most))
 
     def largest_sample(self, made: int) -> int:
         """Return the most attempts that a rollout can be observed for, including the `made` ones so far.
@@ -274,6 +279,7 @@ class JourneyTraffic(Traffic):
             at_ingress = {**journey, "site": site, "steps": _with_attempt_label(journey["steps"], f"{SEQ}e{number}")}
             probes.append(JourneyProbe(f"{THROUGH}-{name}", rate, self.probe.within, at_ingress))
         if probes:
+            self._ingress_rate += rate * len(probes)
             plan = ProbePlan(probes, MAX_PROBE_RUN_S, yields=True, most=self.allowed)
             self.running_probes.extra_runs.append(self.customer.system.observer.start(plan))
 

@@ -11,6 +11,7 @@ import pytest
 from holdfast.base.errors import Refusal
 from holdfast.clusters import choice
 from holdfast.commands import cluster_commands
+from holdfast.journeys import repeated
 from holdfast.kube import ApiError
 from holdfast.observer import agents, leftovers
 from holdfast.observer.leftovers import Leftover, LeftoverCounter, LeftoverTracker
@@ -59,6 +60,19 @@ def test_the_estimate_for_a_killed_run_bounds_the_actual_record_count(lab):
     scenario.world.suite.faults.cached_value = "a Lease, after whose end the janitor ends the traffic"
     least, sooner = scenario.world.traffic.estimate_attempts(time.monotonic())
     assert least < sooner < most <= scenario.world.installation.profile.most_journeys
+
+
+def test_the_estimate_for_a_killed_run_allows_for_a_raised_rate(lab):
+    scenario = signed_in(lab, API)
+    scenario.repeats("Ann", "orders 1 ring")
+    traffic = scenario.world.traffic
+    scenario.world.suite.faults.cached_value = "a Lease, after whose end the janitor ends the traffic"
+    peak_rate = traffic.specification.max_rate
+    assert peak_rate > traffic.probe.rate
+
+    _, most = traffic.estimate_attempts(time.monotonic() - 10)
+
+    assert most >= peak_rate * (10 + repeated._ORPHANED_S)
 
 
 def test_the_short_form_of_a_write_is_named_by_its_key_in_the_profile(lab):
