@@ -8,7 +8,9 @@ import re
 _VARIABLE_TEXT = (
     (r"/home/dev/[\w-]+", r"\S+"),  # the reader's folder
     (r"(?<=-)[a-z0-9]{8,10}-[a-z0-9]{5}\b", r"[a-z0-9]+-[a-z0-9]{5}"),  # the generated part of a pod's name
-    (r"(?:\d+ min )?\d[\d,.]*(?<![,.])", r"(?:\d+ min )?\d[\d,.]*"),  # times and counts
+    # A measured time is a range, or a single number if both of its bounds round to the same value.
+    (r"\d+\.\d+(?: to \d+\.\d+)?(?= s\b)", r"(?:\d+ min )?\d[\d,.]*(?: to \d[\d,.]*)?"),
+    (r"(?:\d+ min )?\d[\d,.]*(?<![,.])", r"(?:\d+ min )?\d[\d,.]*"),  # other times, and counts
     (r"\s+", r"\s+"),  # the padding of tables
 )
 # Numbers that are the same in every run: a promise's id, a version, and a count of scenarios or replicas.

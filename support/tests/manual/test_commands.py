@@ -100,6 +100,8 @@ def test_each_downtime_shown_is_worded_as_in_a_run():
         ("report: /home/dev/notes-tests/reports/index.html", "report: /srv/a/reports/index.html"),
         ("Seen:  notes-5d9c7b6f48-x2k9p has gone.", "Seen:      notes-79bb8c6d5-abcde has gone."),
         ("Run ...", "Run 55mkr2: web"),
+        ("no request succeeded for 7.67 to 7.68 s.", "no request succeeded for 4.89 s."),
+        ("down for 7.68 s, limit 3 s", "down for 4.88 to 4.89 s, limit 3 s"),
     ],
 )
 def test_shown_output_may_differ_in_what_varies_between_runs(shown, printed):
