@@ -261,9 +261,11 @@ def forbidden(verb: str, kind: str, place: str | None, subresource: str = "") ->
 
 
 def _unready(cluster: Cluster) -> list[str]:
-    """Return the names of the pods and workloads that are not ready."""
+    """Return the names of the pods and workloads that are missing or not ready."""
     pods = [body for place in (LAB, OTHER) for body in cluster.list("pods", place)]
     unready_pods = [str(body["metadata"]["name"]) for body in pods if not is_ready(body)]
+    # The StatefulSet's status can still count a pod that has just been deleted, so look for its pods by name.
+    unready_pods += sorted({"db-0", "db-1", "db-2"} - {body["metadata"]["name"] for body in pods})
     wanted = [("deployments", "app", LAB), ("deployments", "janitor", NAMESPACE), ("statefulsets", "db", LAB)]
     workloads = [cluster.get(*reference) for reference in wanted]
     return unready_pods + [str(workload["metadata"]["name"]) for workload in workloads if _lacks_replicas(workload)]

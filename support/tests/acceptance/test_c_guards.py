@@ -254,16 +254,22 @@ def audit(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Audit]:
             accounts.withdraw(manifest)
 
 
-def refuses(audit: Audit, action: Callable[[], object], expected: str) -> None:
-    messages = []
+def refuses(audit: Audit, case: Case, action: Callable[[], object]) -> None:
+    """Assert that the action is refused in the case's situation, and that it changes nothing."""
+    refusals = []
 
     def act() -> None:
-        with pytest.raises(Refusal) as refused:
+        try:
             action()
-        messages.append(str(refused.value))
+        except Refusal as refusal:
+            refusals.append(str(refusal))
 
-    assert audit.changes_during(act) == [], "the server was asked for a change"
-    assert expected in messages[0]
+    # The assertions come after the situation has been undone, so that a failure does not affect the next case.
+    with case.situation(administrator(), audit.account):
+        changes = audit.changes_during(act)
+    assert refusals, "the action was not refused"
+    assert changes == [], "the server was asked for a change"
+    assert case.words in refusals[0]
 
 
 def test_there_are_at_least_forty_distinct_cases() -> None:
@@ -273,14 +279,12 @@ def test_there_are_at_least_forty_distinct_cases() -> None:
 @pytest.mark.parametrize("case", CASES, ids=lambda case: case.name)
 def test_a_refusal_changes_nothing_on_the_server(case: Case, audit: Audit) -> None:
     runner = FaultRunner(audit.account, create_guards(audit.account, profile(case), RUN), RUN)
-    with case.situation(administrator(), audit.account):
-        refuses(audit, lambda: runner.inject(case.fault(), alongside=case.alongside), case.words)
+    refuses(audit, case, lambda: runner.inject(case.fault(), alongside=case.alongside))
 
 
 @pytest.mark.parametrize("case", [CASES[0], CASES[4], *CASES[12:14]], ids=lambda case: case.name)
 def test_the_janitor_is_not_installed_for_a_refused_cluster_or_namespace(case: Case, audit: Audit) -> None:
-    with case.situation(administrator(), audit.account):
-        refuses(audit, lambda: open_fault_session(audit.account, profile(case), Limits(), RUN), case.words)
+    refuses(audit, case, lambda: open_fault_session(audit.account, profile(case), Limits(), RUN))
 
 
 def test_a_safe_fault_is_injected_and_appears_in_the_audit_log(audit: Audit) -> None:
