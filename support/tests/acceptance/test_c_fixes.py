@@ -61,6 +61,8 @@ def broken(run, name: str) -> str:
     assert up.code == ExitCode.OK, up.trouble
     if not sabotage:
         return name
+    # A printed fix scales a workload up again, but leaves the sabotage's record of its original size.
+    delivery.restore_replica_counts(EmbeddedProvider())
     Saboteur(system, EmbeddedProvider(), ProgressReporter()).apply(sabotage)
     delivery.unmark_sabotaged(system, EmbeddedProvider())
     return str(project_dir() / sabotage.profile) if sabotage.profile else system.name

@@ -16,20 +16,38 @@
 - id: WB-S-08
   suffix: notes
   kind: live
-  change: "Deployment notes with a single replica"
+  change: "Deployment notes with a single replica, which takes 15 s to start"
   must_fail: [WB-113]
   named_cause: "there is only one replica"
   origin: general
   profile: support/holdfast_examples/setups/notes/profile-alone.yaml
-  steps: [{scale: {namespace: notes, name: notes, size: 1}}]
+  # Without the slow start, a fast host has the replacement ready before the evicted pod's preStop pause ends,
+  # and no request fails.
+  steps: &single_slow_replica
+    - patch:
+        kind: deployment
+        name: notes
+        type: strategic
+        body:
+          spec:
+            template:
+              spec:
+                containers:
+                  - name: notes
+                    args: &slow_start
+                      - python3
+                      - -c
+                      - "import time; time.sleep(15); from pyramid.scripts.pserve import main; main()"
+                      - /etc/notes/kinto.ini
+    - scale: {namespace: notes, name: notes, size: 1}
 - id: WB-S-117
   kind: live
-  change: "Deployment notes with a single replica, during a cluster upgrade"
+  change: "Deployment notes with a single replica, which takes 15 s to start, during a cluster upgrade"
   must_fail: [WB-117]
   named_cause: "there is only one replica"
   origin: general
   profile: support/holdfast_examples/setups/notes/profile-alone.yaml
-  steps: [{scale: {namespace: notes, name: notes, size: 1}}]
+  steps: *single_slow_replica
 - id: WB-S-09
   kind: live
   change: "Ingress notes: an expired certificate for a different host name"
@@ -135,11 +153,7 @@
               spec:
                 containers:
                   - name: notes
-                    args:
-                      - python3
-                      - -c
-                      - "import time; time.sleep(15); from pyramid.scripts.pserve import main; main()"
-                      - /etc/notes/kinto.ini
+                    args: *slow_start
                     startupProbe: null
                     livenessProbe: null
                     readinessProbe: null
