@@ -95,12 +95,13 @@ class JourneyTraffic(Traffic):
         elapsed = SYSTEM_CLOCK.now() - since
         so_far = max(journalled, int(self.probe.rate * elapsed)) + 1  # the journal is not read all the time
         if self.count_journeys:
-            so_far, elapsed = journalled + 1, 0.0  # its deadline is renewed all the time
-        remaining_s = _ORPHANED_S if self.customer.system.left_data.has_janitor else max(0.0, MAX_PROBE_RUN_S - elapsed)
-        # The rate may have been raised since the journal was last read, and it stays raised after a kill.
+            so_far, elapsed = journalled + 1, 0.0  # this count is current
+        # The observer renews the deadline of slow or prolonged traffic, so all of it may still remain.
+        remaining_s = _ORPHANED_S if self.customer.system.left_data.has_janitor else MAX_PROBE_RUN_S
+        # `so_far` may miss the attempts at a raised rate and at the ingress addresses, so add them for the whole time.
         peak_rate = max(self.probe.rate, self.customer.system.cap_rate(self.specification.max_rate))
-        extra_rate = peak_rate - self.probe.rate + self._ingress_rate
-        at_most = so_far + self.probe.rate * remaining_s + extra_rate * (elapsed + remaining_s)
+        uncounted_rate = peak_rate - self.probe.rate + self._ingress_rate
+        at_most = so_far + self.probe.rate * remaining_s + uncounted_rate * (elapsed + remaining_s)
         limit = len(self.trials) + self.allowed * len(runs) if self.allowed else inf
         return int(min(limit, so_far)), int(min(limit, at_most))
 
