@@ -400,9 +400,9 @@ class Marketplace(Installation):
         Normally the monolith connects directly, because it uses the state of that connection to tell if the service is
         up.
 
-        All requests then go to one pod, because each pod has its own circuit breaker. The clean-up replaces that pod,
-        which running traffic would report as an outage. So a scenario with traffic needs a step that stops and checks
-        it, such as "no requests fail".
+        With the proxy, all requests go to one pod, because each pod has its own circuit breaker. If traffic still runs
+        when the clean-up replaces that pod, the report shows an outage. So a scenario with traffic needs a step that
+        stops the traffic, such as "no requests fail".
         """
         proxy = self.profile.fault_proxy
         if proxy is None:
