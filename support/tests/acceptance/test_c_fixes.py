@@ -30,8 +30,9 @@ CASES = [
     ("WB-S-18", ["--tags", "@WB-102"], ["no-prestop-pause"]),
     ("WB-S-19", ["--tags", "@WB-105"], ["slow-readiness-probe", "no-restart-after-hang"]),
     ("WB-S-20", ["--name", "new version of the website is released"], ["rollout-gap"]),
-    ("WB-S-08.notes", ["--tags", "@WB-113"], ["single-replica"]),
     ("WB-S-190", ["--tags", "@WB-119"], ["single-replica"]),
+    # No printed fix removes the slow start, so the sabotages of notes that have one come last.
+    ("WB-S-08.notes", ["--tags", "@WB-113"], ["single-replica"]),
     ("WB-S-200", ["--tags", "@WB-120"], ["no-readiness-probe"]),
     ("WB-S-181", ["--tags", "@WB-118", "--name", "is down"], ["probe-names-dependency"]),
     ("PG-S-01", ["--tags", "@PG-101"], ["postgres-writes-reach-replicas"]),
@@ -61,7 +62,7 @@ def broken(run, name: str) -> str:
     assert up.code == ExitCode.OK, up.trouble
     if not sabotage:
         return name
-    # A printed fix scales a workload up again, but leaves the sabotage's record of its original size.
+    # A printed fix leaves the annotation with the original replica count, and the next sabotage cannot overwrite it.
     delivery.restore_replica_counts(EmbeddedProvider())
     Saboteur(system, EmbeddedProvider(), ProgressReporter()).apply(sabotage)
     delivery.unmark_sabotaged(system, EmbeddedProvider())
