@@ -23,8 +23,9 @@
   profile: support/holdfast_examples/setups/notes/profile-alone.yaml
   # Without the slow start, a fast host has the replacement ready before the evicted pod's preStop pause ends,
   # and no request fails.
-  steps: &single_slow_replica
-    - patch:
+  steps:
+    - &start_slowly
+      patch:
         kind: deployment
         name: notes
         type: strategic
@@ -47,7 +48,22 @@
   named_cause: "there is only one replica"
   origin: general
   profile: support/holdfast_examples/setups/notes/profile-alone.yaml
-  steps: *single_slow_replica
+  steps:
+    # An upgrade drains only the workers, so keep the pod off the control plane.
+    - patch:
+        kind: deployment
+        name: notes
+        body:
+          spec:
+            template:
+              spec:
+                affinity:
+                  nodeAffinity:
+                    requiredDuringSchedulingIgnoredDuringExecution:
+                      nodeSelectorTerms:
+                        - matchExpressions: [{key: node-role.kubernetes.io/control-plane, operator: DoesNotExist}]
+    - *start_slowly
+    - scale: {namespace: notes, name: notes, size: 1}
 - id: WB-S-09
   kind: live
   change: "Ingress notes: an expired certificate for a different host name"
