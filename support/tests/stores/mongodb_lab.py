@@ -140,6 +140,14 @@ class MongoLab:
 
         wait_until(leads, "it leads")
 
+    def most_up_to_date(self, numbers: Sequence[int]) -> int:
+        """Wait until these servers are secondaries, and return the one with the latest write.
+
+        The others cannot win an election that needs its vote.
+        """
+        wait_until(lambda: all(self.admin(number, {"hello": 1})["secondary"] for number in numbers), "they follow")
+        return max(numbers, key=lambda number: self.admin(number, {"hello": 1})["lastWrite"]["opTime"]["ts"])
+
     def key_file(self) -> list[str]:
         """Write a key file, and return the options that enable authentication with it."""
         (file := self.folder / "key").write_text("sharedsecret")

@@ -199,7 +199,7 @@ def test_a_w1_write_is_rolled_back_and_the_cause_is_reported(three):
     assert (unmet.outcome, len(stored(safe, leader))) == ("info", 3), "unconfirmed, and stored all the same"
     three.signal(0, SIGSTOP)
     three.start((1, 2), *three.options)
-    three.elect(1)
+    three.elect(three.most_up_to_date((1, 2)))
     assert "mongo-0 does not respond" in " ".join(weak.unsettled(NOW))
     three.signal(0, SIGCONT)
     weak.system.observer.within = 20
