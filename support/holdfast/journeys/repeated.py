@@ -96,7 +96,7 @@ class JourneyTraffic(Traffic):
         so_far = max(journalled, int(self.probe.rate * elapsed)) + 1  # the journal is not read all the time
         if self.count_journeys:
             so_far, elapsed = journalled + 1, 0.0  # this count is current
-        # The observer renews the deadline of slow or prolonged traffic, so all of it may still remain.
+        # The observer renews the deadline of slow or prolonged traffic, so without a janitor a full run may follow.
         remaining_s = _ORPHANED_S if self.customer.system.left_data.has_janitor else MAX_PROBE_RUN_S
         # `so_far` may miss the attempts at a raised rate and at the ingress addresses, so add them for the whole time.
         peak_rate = max(self.probe.rate, self.customer.system.cap_rate(self.specification.max_rate))

@@ -143,7 +143,7 @@ class MongoLab:
     def most_up_to_date(self, numbers: Sequence[int]) -> int:
         """Wait until these servers are secondaries, and return the one with the latest write.
 
-        The others cannot win an election that needs its vote.
+        MongoDB denies its vote to a candidate that is behind the voter, so only this server is sure to be elected.
         """
         wait_until(lambda: all(self.admin(number, {"hello": 1})["secondary"] for number in numbers), "they follow")
         return max(numbers, key=lambda number: self.admin(number, {"hello": 1})["lastWrite"]["opTime"]["ts"])
