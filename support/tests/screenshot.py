@@ -41,6 +41,16 @@ _FLAGS = (
 )
 _COLOURS = "prefers-color-scheme"
 _BODIES = "[document, ...[...document.querySelectorAll('iframe')].map(f => f.contentDocument)].map(d => d.body)"
+# The DevTools errors for a script that was running, or about to run, while the browser replaced the document.
+_NAVIGATION_ERRORS = (
+    "Inspected target navigated or closed",
+    "Execution context was destroyed",
+    "Cannot find default execution context",
+)
+
+
+class NavigationError(RuntimeError):
+    """The browser loaded another document before a command finished."""
 
 
 class Page:
@@ -71,8 +81,9 @@ class Page:
         return response.get("result", {}).get("value")
 
     def wait_for(self, script: str) -> None:
-        """Waits until a JavaScript expression is true."""
-        eventually(lambda _: bool(self.evaluate(script)), is_(True), HUNG_S, f"the page never had: {script}")
+        """Wait until a JavaScript expression is true, also if the browser loads another document meanwhile."""
+        reason = f"the page never had: {script}"
+        eventually(lambda _: bool(self.evaluate(script)), is_(True), HUNG_S, reason, retrying=(NavigationError,))
 
     def text(self) -> str:
         """Return the visible text, including iframes such as a scenario's description."""
@@ -116,7 +127,9 @@ class Page:
                 self.requests.append(message["params"]["request"]["url"])
             if message.get("id") == self._number:
                 if "error" in message:
-                    raise RuntimeError(f"{method}: {message['error']['message']}")
+                    error = message["error"]["message"]
+                    kind = NavigationError if error.startswith(_NAVIGATION_ERRORS) else RuntimeError
+                    raise kind(f"{method}: {error}")
                 result: dict[str, Any] = message["result"]
                 return result
 

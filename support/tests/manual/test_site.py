@@ -48,6 +48,15 @@ def test_a_reader_gets_from_the_feature_index_to_a_scenario(site_url):
         page.wait_for("document.body.innerText.includes('When a pod of the website is killed without warning')")
 
 
+def test_a_wait_in_the_browser_continues_on_the_next_page(site_url):
+    # On the first page the promise never resolves, so the navigation always interrupts this script.
+    script = "location.search === '?next' || new Promise(() => { location.search = '?next' })"
+    with screenshot.new_page() as page:
+        page.visit(f"{site_url}/index.html")
+        page.wait_for(script)
+        assert page.evaluate("location.search") == "?next"
+
+
 @pytest.mark.process
 @pytest.mark.parametrize("target", ["gone.md", "../../features/gone.feature", "#gone"])
 def test_a_broken_link_fails_the_build(target, tmp_path):
