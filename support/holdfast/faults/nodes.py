@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 
-from hamcrest import equal_to
+from hamcrest import empty, equal_to
 
 from holdfast.base.waiting import Deadline
 from holdfast.clusters.base import NodeFaults
@@ -16,6 +16,9 @@ from holdfast.faults.proof import FaultFailed, wait_for_evidence
 from holdfast.kube.client import Cluster
 from holdfast.kube.rbac import Permission
 from holdfast.kube.workloads import is_ready
+
+# Kubernetes puts these taints on a failed node, and evicts each pod when its toleration has expired.
+_NODE_FAILURE_TAINTS = ("node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable")
 
 
 class NodeFailure(FaultChoice):
@@ -87,10 +90,11 @@ class NodeFault:
         self._provider_calls().end(self.machine)
 
     def verify_reverted(self, cluster: Cluster, within: float) -> str:
-        """Check that the cluster provider reports the node as healthy, and wait until it is Ready."""
+        """Check that the cluster provider reports the node as healthy, and wait until Kubernetes agrees."""
         if not self._provider_calls().is_healthy(self.machine):
             raise FaultFailed(f"node {self.machine} is still down after the fault was reverted")
         wait_for_node_readiness(cluster, self.machine, ready=True, within=within)
+        _wait_for_failure_taints_to_clear(cluster, self.machine, within)
         return f"node {self.machine} is back and ready"
 
     def _provider_calls(self) -> _ProviderCalls:
@@ -117,6 +121,21 @@ def wait_for_node_readiness(cluster: Cluster, node_name: str, *, ready: bool, wi
 
     state = "ready" if ready else "not ready"
     wait_for_evidence(is_node_ready, equal_to(ready), within, f"Kubernetes must report the node {node_name} {state}")
+
+
+def _wait_for_failure_taints_to_clear(cluster: Cluster, node_name: str, within: float) -> None:
+    """Wait until the node's failure can no longer evict its pods. Raise FaultFailed after `within` seconds.
+
+    The node controller checks nodes every five seconds by default, so the taints outlast the node's return. A pod that
+    is healthy again can still be evicted during that time.
+    """
+
+    def failure_taints(_: Deadline) -> list[str]:
+        taints = cluster.get("nodes", node_name).get("spec", {}).get("taints") or []
+        return [f"{taint['key']}:{taint['effect']}" for taint in taints if taint["key"] in _NODE_FAILURE_TAINTS]
+
+    reason = f"Kubernetes must remove the not-ready and unreachable taints from the node {node_name}"
+    wait_for_evidence(failure_taints, empty(), within, reason)
 
 
 @dataclass(slots=True)

@@ -178,6 +178,21 @@ def test_the_provider_injects_and_reverts_a_node_fault() -> None:
     assert nodes.calls == ["power_off two 45", "power_on two"]
 
 
+@pytest.mark.parametrize("taint", ["node.kubernetes.io/unreachable", "node.kubernetes.io/not-ready"])
+def test_a_node_fault_is_not_over_while_its_taint_can_still_evict_pods(taint: str) -> None:
+    cluster = shop()
+    faults = runner(cluster)
+    injection = faults.inject(NodeFault(Nodes(), "two", 45, "cut-off"))  # type: ignore[arg-type]
+    teams_taint = {"key": "dedicated", "effect": "NoExecute"}
+
+    cluster.patch("nodes", "two", {"spec": {"taints": [teams_taint, {"key": taint, "effect": "NoExecute"}]}})
+    with pytest.raises(FaultFailed, match=f"{taint}:NoExecute"):
+        faults.end(injection, within=0.01)
+
+    cluster.patch("nodes", "two", {"spec": {"taints": [teams_taint]}})
+    assert faults.end(injection) == "node two is back and ready"
+
+
 def test_halt_ends_every_open_fault_and_says_so() -> None:
     cluster, nodes = shop(), Nodes()
     cluster.answer = stopping("T")  # type: ignore[assignment]
