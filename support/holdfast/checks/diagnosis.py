@@ -41,6 +41,9 @@ _MAX_ERROR_LENGTH = 200  # the full logs are attached to the report
 _ERROR = re.compile(
     r'(?:\b(?:ERROR|FATAL|PANIC)|(?<=\\n)[\w.]+\.[A-Z]\w+|[A-Z]\w+(?:Error|Exception)): .*?(?=\\n|"[,}]|$)', re.M
 )
+# PostgreSQL logs this warning and this error when holdfast's writer ends one of its own commits that has timed out.
+_ENDED_COMMIT_WARNING = "canceling the wait for synchronous replication and terminating connection"
+_ENDED_COMMIT_ERROR = "terminating connection due to administrator command"
 
 
 @dataclass(frozen=True, slots=True)
@@ -112,9 +115,17 @@ def logged_errors(system: Installation) -> list[str]:
                     since_s=_RECENT_LOGS_S,
                     tail=_LOG_TAIL_LINES,
                 )
-                if errors := _ERROR.findall(redact(log)):
+                if errors := _find_errors(redact(log)):
                     last_errors[name] = f"{the(name)} has logged {errors[-1][:_MAX_ERROR_LENGTH]}"
     return list(last_errors.values())
+
+
+def _find_errors(log: str) -> list[str]:
+    """Return the errors in a log, except those that holdfast's PostgreSQL writer has caused by ending its commits."""
+    errors: list[str] = _ERROR.findall(log)
+    if _ENDED_COMMIT_WARNING in log:
+        return [error for error in errors if _ENDED_COMMIT_ERROR not in error]
+    return errors
 
 
 ObservationsAndCauses = tuple[Sequence[str], Sequence[str]]

@@ -167,6 +167,12 @@ def test_a_policy_that_isolates_a_workload_is_named(way: str, told: str) -> None
     assert diagnosis.diagnose(shop(policies=[deny, allow]), "fences").causes == []
 
 
+TERMINATED = "FATAL:  terminating connection due to administrator command"
+COMMIT_ENDED = (
+    "WARNING:  canceling the wait for synchronous replication and terminating connection due to administrator command"
+)
+
+
 @pytest.mark.parametrize(
     ("log", "error"),
     [
@@ -177,6 +183,8 @@ def test_a_policy_that_isolates_a_workload_is_named(way: str, told: str) -> None
         ),
         ("KeyError: 'a'\nValueError: no price\nGET / 200", "ValueError: no price"),
         ('{"level": "INFO", "msg": "GET / 200"}', ""),
+        (f"12:00 [7] {TERMINATED}", TERMINATED),
+        (f"12:00 [6] ERROR:  disk full\n12:00 [7] {COMMIT_ENDED}\n12:00 [7] {TERMINATED}", "ERROR:  disk full"),
     ],
 )
 def test_the_last_error_in_a_log_is_quoted(log: str, error: str) -> None:

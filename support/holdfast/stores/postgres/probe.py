@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import math
 import os
+import secrets
 import time
 from collections import deque
 from collections.abc import Mapping
@@ -28,6 +30,45 @@ _MAX_SPARE_CONNECTIONS = 4
 _MAX_OPENING = 2  # how many connections extra attempts may open at once
 _OPEN_EVERY_S = 0.02
 _CONNECTION_ENDED = ("08", "57P")  # SQLSTATE classes after which the statement may still have been applied
+_END_ABANDONED = """
+SELECT pg_terminate_backend(pid) FROM pg_stat_activity
+WHERE wait_event = 'SyncRep' AND strpos(query, %s) > 0 AND query_start < now() - make_interval(secs => %s)"""
+_END_ABANDONED_AFTER_S = 0.5  # the timeouts of this period share one connection
+
+
+class _AbandonedCommits:
+    """Ends the server processes of one probe's commits that have timed out waiting for a synchronous replica.
+
+    Such a process notices neither statement_timeout nor that its client has gone, so the probe would use up
+    max_connections within seconds. Ending it confirms nothing to anybody, and the row's outcome stays unknown.
+
+    The probe cannot pause its writes instead: after a change of synchronous_standby_names, PostgreSQL releases the
+    waiting commits only at the replica's next reply, which can take ten seconds unless something is written.
+    """
+
+    def __init__(self, account: PostgresLogin, connect_s: float, statement_s: float) -> None:
+        self.sql_comment = f"/* holdfast {secrets.token_hex(8)} */"  # only statements that contain it are ended
+        self._account = account
+        self._connect_s = connect_s
+        self._statement_s = statement_s
+        self._task: asyncio.Task[None] | None = None
+
+    def end_soon(self) -> None:
+        """End the abandoned commits in the background, unless that is already under way."""
+        if self._task is None or self._task.done():
+            self._task = asyncio.create_task(self._end())
+
+    def close(self) -> None:
+        if self._task:
+            self._task.cancel()
+
+    async def _end(self) -> None:
+        """Try once, and ignore a failure: the server may be down, and the next timeout causes another try."""
+        await asyncio.sleep(_END_ABANDONED_AFTER_S)
+        with contextlib.suppress(psycopg.Error, OSError, StatementTimedOut):
+            connection = await PostgresConnection.open(self._account, self._connect_s, self._statement_s)
+            with contextlib.closing(connection):
+                await connection.ask(_END_ABANDONED, (self.sql_comment, self._statement_s), self._statement_s)
 
 
 class DirectProbe(LedgerProbe):
@@ -37,8 +78,10 @@ class DirectProbe(LedgerProbe):
         self._connect_s = float(spec.get("connect_s", 1.0))  # seconds until connected
         self._statement_s = float(spec.get("statement_s", 2.0))  # seconds until confirmed
         super().__init__(spec, self._connect_s + self._statement_s)
-        self._insert_sql = _INSERT.format(table=spec["table"], server=spec.get("server", "member"))
         self._account = PostgresLogin.from_settings(spec)
+        self._abandoned_commits = _AbandonedCommits(self._account, self._connect_s, self._statement_s)
+        insert_sql = _INSERT.format(table=spec["table"], server=spec.get("server", "member"))
+        self._insert_sql = f"{insert_sql} {self._abandoned_commits.sql_comment}"
         self._idle: deque[tuple[float, PostgresConnection]] = deque()  # each with the time at which it was requested
         self._opening = 0  # extra attempts in progress on a new connection
         self._last_opened_at = -math.inf
@@ -138,6 +181,7 @@ class DirectProbe(LedgerProbe):
         try:
             _, rows = await connection.ask(self._insert_sql, values, self._statement_s)
         except StatementTimedOut as error:
+            self._abandoned_commits.end_soon()
             return Result("info", str(error), sent=sent)
         except psycopg.Error as error:
             state = error.sqlstate or ""
@@ -146,6 +190,7 @@ class DirectProbe(LedgerProbe):
         return Result("ok", answered_by=str(rows[0][0]), timeline=str(rows[0][1]), sent=sent)
 
     def close(self) -> None:
+        self._abandoned_commits.close()
         while self._idle:
             self._idle.pop()[1].close()
 
