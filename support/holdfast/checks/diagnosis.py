@@ -41,9 +41,9 @@ _MAX_ERROR_LENGTH = 200  # the full logs are attached to the report
 _ERROR = re.compile(
     r'(?:\b(?:ERROR|FATAL|PANIC)|(?<=\\n)[\w.]+\.[A-Z]\w+|[A-Z]\w+(?:Error|Exception)): .*?(?=\\n|"[,}]|$)', re.M
 )
-# PostgreSQL logs this warning and this error when holdfast's writer ends one of its own commits that has timed out.
-_ENDED_COMMIT_WARNING = "canceling the wait for synchronous replication and terminating connection"
-_ENDED_COMMIT_ERROR = "terminating connection due to administrator command"
+# PostgreSQL logs this warning and these errors when holdfast's writer terminates the sessions of its own writes.
+_TERMINATION_WARNING = "canceling the wait for synchronous replication and terminating connection"
+_TERMINATION_ERRORS = re.compile("terminating connection due to administrator command|parameter .{1,2}pool_version")
 
 
 @dataclass(frozen=True, slots=True)
@@ -121,10 +121,10 @@ def logged_errors(system: Installation) -> list[str]:
 
 
 def _find_errors(log: str) -> list[str]:
-    """Return the errors in a log, except those that holdfast's PostgreSQL writer has caused by ending its commits."""
+    """Return the errors in a log, except those that holdfast's PostgreSQL writer has caused itself."""
     errors: list[str] = _ERROR.findall(log)
-    if _ENDED_COMMIT_WARNING in log:
-        return [error for error in errors if _ENDED_COMMIT_ERROR not in error]
+    if _TERMINATION_WARNING in log:
+        return [error for error in errors if not _TERMINATION_ERRORS.search(error)]
     return errors
 
 

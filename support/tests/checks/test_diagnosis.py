@@ -185,6 +185,7 @@ COMMIT_ENDED = (
         ('{"level": "INFO", "msg": "GET / 200"}', ""),
         (f"12:00 [7] {TERMINATED}", TERMINATED),
         (f"12:00 [6] ERROR:  disk full\n12:00 [7] {COMMIT_ENDED}\n12:00 [7] {TERMINATED}", "ERROR:  disk full"),
+        (f'12:00 [6] ERROR:  unrecognized configuration parameter "pool_version"\n12:00 [7] {COMMIT_ENDED}', ""),
     ],
 )
 def test_the_last_error_in_a_log_is_quoted(log: str, error: str) -> None:

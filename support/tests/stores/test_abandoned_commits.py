@@ -1,11 +1,14 @@
-"""While a real PostgreSQL waits for a synchronous replica, the write probe leaves no server processes behind."""
+"""While PostgreSQL waits for a synchronous replica, the write probe leaves no sessions behind."""
 
 import asyncio
 from concurrent.futures import ThreadPoolExecutor
+from unittest.mock import AsyncMock, Mock
 
 import psycopg
 import pytest
 
+from holdfast.observer.agent.sql import PostgresConnection, PostgresLogin
+from holdfast.stores.postgres.probe import _AbandonedCommits
 from support.tests.stores.lab import wait_until
 from support.tests.stores.postgres_lab import writing
 
@@ -18,7 +21,7 @@ def probe(members, tmp_path):
         yield traffic.run._probe
 
 
-def test_commits_that_timed_out_are_ended_and_an_applications_commit_keeps_waiting(members, probe):
+def test_commits_that_timed_out_are_terminated_and_an_applications_commit_keeps_waiting(members, probe):
     async def write_without_a_replica():
         try:
             results = await asyncio.gather(*(probe.attempt(seq) for seq in range(3)))
@@ -30,7 +33,7 @@ def test_commits_that_timed_out_are_ended_and_an_applications_commit_keeps_waiti
     with ThreadPoolExecutor() as pool:
         members.configure("synchronous_standby_names", "absent")
         try:
-            # It uses the probe's own role, so the probe would be allowed to end it.
+            # It uses the probe's own role, so the probe would be allowed to terminate it.
             application = pool.submit(commit_as_holdfast, members)
             wait_until(lambda: members.execute(WAITING) == 1, "the application's commit waits")
             asyncio.run(write_without_a_replica())
@@ -45,3 +48,33 @@ def test_commits_that_timed_out_are_ended_and_an_applications_commit_keeps_waiti
 def commit_as_holdfast(members):
     with psycopg.connect(f"{members.socket('postgres')} user=holdfast", autocommit=True) as connection:
         connection.execute("SELECT pg_logical_emit_message(true, 'application', 'an order')")
+
+
+def statements_after_a_timeout(monkeypatch, show_pool_version, refused_connections=0):
+    """Return what is sent to a fake server that has one abandoned session."""
+    statements = []
+
+    async def ask(statement, *_):
+        statements.append(statement.partition(" FROM")[0])
+        return show_pool_version() if statement == "SHOW pool_version" else (["pid"], [(7,)])
+
+    async def time_out():
+        commits = _AbandonedCommits(PostgresLogin("db", 5432, "user", "password", "shop"), 1.0, 2.0)
+        commits.record_timeout()
+        await commits._task
+
+    refusals = [psycopg.OperationalError("sorry, too many clients already")] * refused_connections
+    monkeypatch.setattr(PostgresConnection, "open", AsyncMock(side_effect=[*refusals, Mock(ask=ask)]))
+    asyncio.run(time_out())
+    return statements
+
+
+def test_nothing_is_terminated_behind_pgpool(monkeypatch):
+    pgpool = Mock(return_value=(["pool_version"], [("4.3.5",)]))
+    assert statements_after_a_timeout(monkeypatch, pgpool) == ["SELECT pid", "SHOW pool_version"]
+
+
+def test_the_termination_is_tried_again_if_the_server_is_full(monkeypatch):
+    postgres = Mock(side_effect=psycopg.errors.UndefinedObject)
+    statements = statements_after_a_timeout(monkeypatch, postgres, refused_connections=2)
+    assert statements[-1] == "SELECT pg_terminate_backend(pid)"

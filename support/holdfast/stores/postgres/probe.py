@@ -30,45 +30,80 @@ _MAX_SPARE_CONNECTIONS = 4
 _MAX_OPENING = 2  # how many connections extra attempts may open at once
 _OPEN_EVERY_S = 0.02
 _CONNECTION_ENDED = ("08", "57P")  # SQLSTATE classes after which the statement may still have been applied
-_END_ABANDONED = """
-SELECT pg_terminate_backend(pid) FROM pg_stat_activity
+_ABANDONED_SESSIONS = """FROM pg_stat_activity
 WHERE wait_event = 'SyncRep' AND strpos(query, %s) > 0 AND query_start < now() - make_interval(secs => %s)"""
-_END_ABANDONED_AFTER_S = 0.5  # the timeouts of this period share one connection
+_TERMINATION_DELAY_S = 0.1  # until the server, too, sees the statement as older than its timeout
+_MAX_TERMINATION_TRIES = 5  # after the last timeout; a try fails if the server is down or has no free connection
 
 
 class _AbandonedCommits:
-    """Ends the server processes of one probe's commits that have timed out waiting for a synchronous replica.
+    """Terminates the sessions of one probe's writes that have timed out waiting for a synchronous replica.
 
-    Such a process notices neither statement_timeout nor that its client has gone, so the probe would use up
-    max_connections within seconds. Ending it confirms nothing to anybody, and the row's outcome stays unknown.
+    Such a session notices neither statement_timeout nor that its client has gone, so the probe would use up
+    max_connections within seconds. Unlike a cancel request, termination never reports the write as successful.
 
-    The probe cannot pause its writes instead: after a change of synchronous_standby_names, PostgreSQL releases the
-    waiting commits only at the replica's next reply, which can take ten seconds unless something is written.
+    Pausing the writes would also limit the sessions, but would lengthen the measured downtime. After a change of
+    synchronous_standby_names, PostgreSQL releases waiting commits only at the replica's next reply, which can take ten
+    seconds if nothing is written.
     """
 
     def __init__(self, account: PostgresLogin, connect_s: float, statement_s: float) -> None:
-        self.sql_comment = f"/* holdfast {secrets.token_hex(8)} */"  # only statements that contain it are ended
+        self.sql_comment = f"/* holdfast {secrets.token_hex(8)} */"  # identifies this probe's statements
         self._account = account
         self._connect_s = connect_s
         self._statement_s = statement_s
+        self._timeout_count = 0
+        self._is_pgpool: bool | None = None  # None until it has been checked
         self._task: asyncio.Task[None] | None = None
 
-    def end_soon(self) -> None:
-        """End the abandoned commits in the background, unless that is already under way."""
-        if self._task is None or self._task.done():
-            self._task = asyncio.create_task(self._end())
+    def record_timeout(self) -> None:
+        """Start to terminate the abandoned sessions in the background, unless that is already under way."""
+        self._timeout_count += 1
+        if not self._is_pgpool and (self._task is None or self._task.done()):
+            self._task = asyncio.create_task(self._terminate_until_none_is_left())
 
     def close(self) -> None:
         if self._task:
             self._task.cancel()
 
-    async def _end(self) -> None:
-        """Try once, and ignore a failure: the server may be down, and the next timeout causes another try."""
-        await asyncio.sleep(_END_ABANDONED_AFTER_S)
-        with contextlib.suppress(psycopg.Error, OSError, StatementTimedOut):
+    async def _terminate_until_none_is_left(self) -> None:
+        """Repeat until a try has succeeded with no new timeout meanwhile, or too many tries have failed."""
+        failed_tries = 0
+        while failed_tries < _MAX_TERMINATION_TRIES and not self._is_pgpool:
+            timeouts_before = self._timeout_count
+            await asyncio.sleep(_TERMINATION_DELAY_S)
+            succeeded = await self._try_to_terminate()
+            if self._timeout_count > timeouts_before:
+                failed_tries = 0
+            elif succeeded:
+                return
+            else:
+                failed_tries += 1
+
+    async def _try_to_terminate(self) -> bool:
+        """Terminate the abandoned sessions over a new connection. Return False if the server did not answer."""
+        parameters = (self.sql_comment, self._statement_s)
+        try:
             connection = await PostgresConnection.open(self._account, self._connect_s, self._statement_s)
             with contextlib.closing(connection):
-                await connection.ask(_END_ABANDONED, (self.sql_comment, self._statement_s), self._statement_s)
+                _, sessions = await connection.ask(f"SELECT pid {_ABANDONED_SESSIONS}", parameters, self._statement_s)
+                if sessions and not await self._leads_to_pgpool(connection):
+                    statement = f"SELECT pg_terminate_backend(pid) {_ABANDONED_SESSIONS}"
+                    await connection.ask(statement, parameters, self._statement_s)
+        except (psycopg.Error, OSError, StatementTimedOut):
+            return False
+        return True
+
+    async def _leads_to_pgpool(self, connection: PostgresConnection) -> bool:
+        """Return whether the endpoint is Pgpool, which takes a terminated session for a shutdown and fails over."""
+        if self._is_pgpool is None:
+            try:
+                await connection.ask("SHOW pool_version", (), self._statement_s)  # Pgpool answers this itself
+            except psycopg.errors.UndefinedObject:
+                self._is_pgpool = False
+            else:
+                self._is_pgpool = True
+        return self._is_pgpool
 
 
 class DirectProbe(LedgerProbe):
@@ -181,7 +216,7 @@ class DirectProbe(LedgerProbe):
         try:
             _, rows = await connection.ask(self._insert_sql, values, self._statement_s)
         except StatementTimedOut as error:
-            self._abandoned_commits.end_soon()
+            self._abandoned_commits.record_timeout()
             return Result("info", str(error), sent=sent)
         except psycopg.Error as error:
             state = error.sqlstate or ""
