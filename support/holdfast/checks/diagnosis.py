@@ -42,6 +42,7 @@ _ERROR = re.compile(
     r'(?:\b(?:ERROR|FATAL|PANIC)|(?<=\\n)[\w.]+\.[A-Z]\w+|[A-Z]\w+(?:Error|Exception)): .*?(?=\\n|"[,}]|$)', re.M
 )
 # PostgreSQL logs this warning and these errors when holdfast's writer terminates the sessions of its own writes.
+# The error about pool_version comes from the writer's check for Pgpool. JSON logs escape the quote before that name.
 _TERMINATION_WARNING = "canceling the wait for synchronous replication and terminating connection"
 _TERMINATION_ERRORS = re.compile("terminating connection due to administrator command|parameter .{1,2}pool_version")
 
