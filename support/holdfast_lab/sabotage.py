@@ -202,6 +202,9 @@ class Saboteur:
                 self._kubectl("delete", kind, self.system.prefixed_name(name))
             case {"scale": {"namespace": namespace, "name": name, "size": size}}:
                 self._scale(namespace, name, size)
+            case {"wait_for_rollout": workload}:
+                self._wait_for_rollout(self.system.prefixed_name(workload))
+                self._wait_for_terminating_pods()
             case {"database_config": settings}:
                 editor = self.system.delivery["database_config"]
                 self._run_in_container(

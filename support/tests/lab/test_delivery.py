@@ -242,6 +242,14 @@ def test_the_namespace_is_annotated_before_a_sabotage_is_applied(
     assert [command_line for command_line in fake_kubectl.calls if "rollout restart" in command_line]
 
 
+def test_the_pods_without_probes_are_rolled_out_before_their_startup_is_delayed(
+    fake_kubectl: FakeKubectl, saboteur: sabotage.Saboteur
+) -> None:
+    saboteur.apply(sabotage.catalogue(SHOP)["JS-S-38"])
+    changes = [call.split()[2:4] for call in fake_kubectl.calls if " patch " in call or " rollout " in call]
+    assert changes == [["patch", "deployment"], ["rollout", "status"], ["patch", "configmap"]]
+
+
 def test_a_switch_is_turned_off_again(fake_kubectl: FakeKubectl, saboteur: sabotage.Saboteur) -> None:
     saboteur.remove(_broken("switch", {"switch": "keep_stock"}))
     assert any('"SHOP_SWITCH": ""' in command_line for command_line in fake_kubectl.calls)

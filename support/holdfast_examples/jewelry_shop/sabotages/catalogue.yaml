@@ -2,7 +2,8 @@
 #   kind     fresh: redeployed from scratch with the folder named after its id | live: applied to the running shop
 #            | switch: a name in SHOP_SWITCH of app-config, followed by a restart of all the application's pods
 #   steps    what is done, in order: switch, patch, create, delete, database_config (merged into Patroni's live configuration),
-#            scale (a workload outside the shop), run (a command in a pod, which may read a script)
+#            scale (a workload outside the shop), run (a command in a pod, which may read a script),
+#            wait_for_rollout (of a workload, before the next step)
 #   restart  workloads that read the changed setting only at start
 #   origin   where the idea comes from; "own" means that it was devised here, for a promise that no other sabotage covers
 #   profile  the profile to prove it with, if it breaks a promise that applies to any website, database or cache
@@ -241,9 +242,13 @@
         type: strategic
         body: {spec: {template: {spec: {terminationGracePeriodSeconds: 0, containers: [{name: django, lifecycle: null}]}}}}
   restart: [Deployment/django]
+# JS-854 breaks only if the startup is slow. The proxy retries once, and the Service may pick the same pod again, so with
+# one of four pods starting, 1 request in 16 fails. At 10 requests a second, 25 s give about 15 failures. The promise
+# allows 3 of about 3,300. The delay is set after the rollout, which would otherwise replace every pod before the first
+# new one answers.
 - id: JS-S-38
   kind: live
-  change: "Deployment django without readiness, liveness and startup checks"
+  change: "Deployment django without readiness, liveness and startup checks, and new pods that need 25 s to start"
   must_fail: [JS-803, JS-854, JS-1102]
   named_cause: "pods receive requests although they do not answer"
   origin: "defect known in the real system (checks satisfied by a redirect)"
@@ -256,7 +261,8 @@
           - {op: remove, path: /spec/template/spec/containers/0/readinessProbe}
           - {op: remove, path: /spec/template/spec/containers/0/livenessProbe}
           - {op: remove, path: /spec/template/spec/containers/0/startupProbe}
-  restart: [Deployment/django]
+    - wait_for_rollout: Deployment/django
+    - patch: {kind: configmap, name: app-config, body: {data: {SHOP_START_DELAY_S: "25"}}}
 - id: JS-S-40
   kind: live
   change: "all PodDisruptionBudgets deleted"
@@ -346,7 +352,7 @@
   named_cause: "the failover is paused"
   origin: own
   steps: [{database_config: {pause: true}}]
-# Pods get traffic while they terminate or start. The proxy retries at a second pod, so a startup of one second would
+# Pods get traffic while they terminate or start. The proxy retries once, so a startup of one second would
 # fail at most one request. The slow startup alone is harmless (JS-H-13).
 - id: JS-S-64
   kind: live
