@@ -41,10 +41,11 @@ _MAX_ERROR_LENGTH = 200  # the full logs are attached to the report
 _ERROR = re.compile(
     r'(?:\b(?:ERROR|FATAL|PANIC)|(?<=\\n)[\w.]+\.[A-Z]\w+|[A-Z]\w+(?:Error|Exception)): .*?(?=\\n|"[,}]|$)', re.M
 )
-# PostgreSQL logs this warning and these errors when holdfast's writer terminates the sessions of its own writes.
+# PostgreSQL logs this warning and this error for each session that holdfast's writer terminates.
 # The error about pool_version comes from the writer's check for Pgpool. JSON logs escape the quote before that name.
 _TERMINATION_WARNING = "canceling the wait for synchronous replication and terminating connection"
-_TERMINATION_ERRORS = re.compile("terminating connection due to administrator command|parameter .{1,2}pool_version")
+_TERMINATION_ERROR = "terminating connection due to administrator command"
+_PGPOOL_CHECK_ERROR = re.compile("parameter .{1,2}pool_version")  # caused by the writer's check for Pgpool
 
 
 @dataclass(frozen=True, slots=True)
@@ -122,11 +123,14 @@ def logged_errors(system: Installation) -> list[str]:
 
 
 def _find_errors(log: str) -> list[str]:
-    """Return the errors in a log, except those that holdfast's PostgreSQL writer has caused itself."""
-    errors: list[str] = _ERROR.findall(log)
-    if _TERMINATION_WARNING in log:
-        return [error for error in errors if not _TERMINATION_ERRORS.search(error)]
-    return errors
+    """Return the errors in a log, except those that holdfast's PostgreSQL writer can account for.
+
+    A shutdown also terminates sessions that were not waiting for a replica, so it logs more errors than warnings.
+    """
+    errors = [error for error in _ERROR.findall(log) if not _PGPOOL_CHECK_ERROR.search(error)]
+    other_errors = [error for error in errors if _TERMINATION_ERROR not in error]
+    termination_count = len(errors) - len(other_errors)
+    return errors if termination_count > log.count(_TERMINATION_WARNING) else other_errors
 
 
 ObservationsAndCauses = tuple[Sequence[str], Sequence[str]]

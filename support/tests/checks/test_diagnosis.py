@@ -185,7 +185,8 @@ COMMIT_ENDED = (
         ('{"level": "INFO", "msg": "GET / 200"}', ""),
         (f"12:00 [7] {TERMINATED}", TERMINATED),
         (f"12:00 [6] ERROR:  disk full\n12:00 [7] {COMMIT_ENDED}\n12:00 [7] {TERMINATED}", "ERROR:  disk full"),
-        (f'12:00 [6] ERROR:  unrecognized configuration parameter "pool_version"\n12:00 [7] {COMMIT_ENDED}', ""),
+        (f"12:00 [7] {COMMIT_ENDED}\n12:00 [7] {TERMINATED}\n12:01 [8] {TERMINATED}", TERMINATED),
+        ('12:00 [6] ERROR:  unrecognized configuration parameter "pool_version"', ""),
     ],
 )
 def test_the_last_error_in_a_log_is_quoted(log: str, error: str) -> None:
