@@ -78,3 +78,24 @@ def test_the_termination_is_tried_again_if_the_server_is_full(monkeypatch):
     postgres = Mock(side_effect=psycopg.errors.UndefinedObject)
     statements = statements_after_a_timeout(monkeypatch, postgres, refused_connections=2)
     assert statements[-1] == "SELECT pg_terminate_backend(pid)"
+
+
+def test_closing_lets_the_current_statement_finish_and_starts_no_further_try(monkeypatch):
+    commits = _AbandonedCommits(PostgresLogin("db", 5432, "user", "password", "shop"), 1.0, 2.0)
+    events = []
+
+    async def ask(*_):
+        commits.close()
+        commits.record_timeout()  # of a write that was still in flight
+        await asyncio.sleep(0)
+        events.append("answered")
+        return ["pid"], []
+
+    async def time_out():
+        commits.record_timeout()
+        await commits._task
+
+    connection = Mock(ask=ask, close=lambda: events.append("closed"))
+    monkeypatch.setattr(PostgresConnection, "open", AsyncMock(side_effect=[connection]))
+    asyncio.run(time_out())
+    assert events == ["answered", "closed"]

@@ -54,6 +54,7 @@ class _AbandonedCommits:
         self._statement_s = statement_s
         self._timeout_count = 0
         self._is_pgpool: bool | None = None  # None until it has been checked
+        self._is_closed = False
         self._task: asyncio.Task[None] | None = None
 
     def record_timeout(self) -> None:
@@ -63,8 +64,8 @@ class _AbandonedCommits:
             self._task = asyncio.create_task(self._terminate_until_none_is_left())
 
     def close(self) -> None:
-        if self._task:
-            self._task.cancel()
+        """Start no further try. Cancelling the current one would close its socket while psycopg still waits on it."""
+        self._is_closed = True
 
     async def _terminate_until_none_is_left(self) -> None:
         """Repeat until a try has succeeded with no new timeout meanwhile, or too many tries have failed."""
@@ -72,6 +73,8 @@ class _AbandonedCommits:
         while failed_tries < _MAX_TERMINATION_TRIES and not self._is_pgpool:
             timeouts_before = self._timeout_count
             await asyncio.sleep(_TERMINATION_DELAY_S)
+            if self._is_closed:
+                return
             succeeded = await self._try_to_terminate()
             if self._timeout_count > timeouts_before:
                 failed_tries = 0
@@ -81,7 +84,7 @@ class _AbandonedCommits:
                 failed_tries += 1
 
     async def _try_to_terminate(self) -> bool:
-        """Terminate the abandoned sessions over a new connection. Return False if the server did not answer."""
+        """Terminate the abandoned sessions over a new connection. Return False after any error or timeout."""
         parameters = (self.sql_comment, self._statement_s)
         try:
             connection = await PostgresConnection.open(self._account, self._connect_s, self._statement_s)
