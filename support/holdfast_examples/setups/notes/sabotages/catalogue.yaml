@@ -144,12 +144,45 @@
   steps: [{patch: {kind: deployment, name: notes, body: {spec: {strategy: {type: Recreate, rollingUpdate: null}}}}}]
 - id: WB-S-190
   kind: live
-  change: "Deployment notes with a single replica, which every customer needs"
+  change: "Deployment notes with a single replica, which every customer needs, and a page that takes 5 ms of CPU time"
   must_fail: [WB-119]
   named_cause: "there is only one replica"
   origin: default of helm create
   profile: support/holdfast_examples/setups/notes/profile-alone.yaml
-  steps: [{scale: {namespace: notes, name: notes, size: 1}}]
+  # A starved pod keeps about 2 % of a core. On a fast host, that is enough for ten of Kinto's own pages a second.
+  # With the added CPU time, these pages need at least 5 % on any host.
+  steps:
+    - patch:
+        kind: deployment
+        name: notes
+        type: strategic
+        body:
+          spec:
+            template:
+              spec:
+                containers:
+                  - name: notes
+                    args:
+                      - python3
+                      - -c
+                      - |
+                        from time import thread_time
+                        from pyramid.router import Router
+                        from pyramid.scripts.pserve import main
+
+                        serve = Router.__call__
+
+                        def compute_and_serve(router, environ, start_response):
+                            if environ["PATH_INFO"] == "/v1/":
+                                until = thread_time() + 0.005
+                                while thread_time() < until:
+                                    pass
+                            return serve(router, environ, start_response)
+
+                        Router.__call__ = compute_and_serve
+                        main()
+                      - /etc/notes/kinto.ini
+    - scale: {namespace: notes, name: notes, size: 1}
 - id: WB-S-200
   kind: live
   change: "Deployment notes: a server that takes 15 s to start has no probes, and only minReadySeconds protects a rollout"
