@@ -9,7 +9,7 @@ from pydantic import Field, PositiveInt
 from holdfast.profiles.section import Section
 from holdfast.profiles.values import NameOrEmpty
 
-OWN_IMAGE = "holdfast/observer:1"  # in the clusters that holdfast makes
+OWN_IMAGE = "localhost/holdfast/observer:1"  # in the clusters that holdfast makes
 PUBLIC_IMAGE = "docker.io/library/python:3.11"  # in all others; the slim one has no libpq
 
 

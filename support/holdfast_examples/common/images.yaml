@@ -8,7 +8,7 @@ services:
 postgres:
   # `blue` is for a variant of the shop. `pgbackrest` is for a repository host, which must not be mistaken for a
   # database.
-  names: [docker.io/holdfast/postgres:1, docker.io/holdfast/postgres:blue, docker.io/holdfast/pgbackrest:1, docker.io/holdfast/pgbackrest:blue]
+  names: [localhost/holdfast/postgres:1, localhost/holdfast/postgres:blue, localhost/holdfast/pgbackrest:1, localhost/holdfast/pgbackrest:blue]
   containerfile: images/postgres/Containerfile
   files:
     postgres-start: images/postgres/postgres-start.sh
@@ -16,28 +16,28 @@ postgres:
     patronictl: images/postgres/patronictl.sh
   requirements: requirements/postgres.txt
 redis:
-  names: [docker.io/holdfast/redis:1, docker.io/holdfast/redis:blue]
+  names: [localhost/holdfast/redis:1, localhost/holdfast/redis:blue]
   containerfile: images/redis/Containerfile
   files:
     redis-start: images/redis/redis-start.sh
     redis-alone: images/redis/redis-alone.sh
     sentinel-start: images/redis/sentinel-start.sh
 mariadb:
-  names: [docker.io/holdfast/mariadb:1]
+  names: [localhost/holdfast/mariadb:1]
   containerfile: images/mariadb/Containerfile
 fault-proxy:
-  names: [docker.io/holdfast/fault-proxy:1]
+  names: [localhost/holdfast/fault-proxy:1]
   containerfile: images/fault-proxy/Containerfile
   files:
     fault-proxy-start: images/fault-proxy/fault-proxy-start.sh
     haproxy.cfg: images/fault-proxy/haproxy.cfg
     faults.lua: images/fault-proxy/faults.lua
 dapr:
-  names: [docker.io/holdfast/dapr:1]
+  names: [localhost/holdfast/dapr:1]
   containerfile: images/dapr/Containerfile
   program: daprd
 jaeger:
-  names: [docker.io/holdfast/jaeger:1]
+  names: [localhost/holdfast/jaeger:1]
   containerfile: images/jaeger/Containerfile
   files: {jaeger.yaml: images/jaeger/jaeger.yaml}
   program: jaeger

@@ -1,9 +1,9 @@
 # The example's images. Each has a second tag, which JS-H-12 deploys.
 - common: [postgres, redis]
-- names: [docker.io/holdfast/shop:1, docker.io/holdfast/shop:blue]
+- names: [localhost/holdfast/shop:1, localhost/holdfast/shop:blue]
   containerfile: images/shop/Containerfile
   files: {app: app, shop-start: images/shop/shop-start.sh, tick-fresh: images/shop/tick-fresh.sh}
   requirements: requirements/shop.txt
-- names: [docker.io/holdfast/nginx:1, docker.io/holdfast/nginx:blue]
+- names: [localhost/holdfast/nginx:1, localhost/holdfast/nginx:blue]
   containerfile: images/nginx/Containerfile
   files: {nginx-start: images/nginx/nginx-start.sh}

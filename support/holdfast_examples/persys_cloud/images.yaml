@@ -1,5 +1,5 @@
 # The example's image. The test platform provides the images of etcd and CoreDNS.
-- names: [docker.io/holdfast/persys-cloud:1]
+- names: [localhost/holdfast/persys-cloud:1]
   containerfile: images/Containerfile
   files:
     app: app

@@ -41,7 +41,7 @@ from support.tests.acceptance.strict.control_plane import running, until
 pytestmark = pytest.mark.acceptance
 
 HOME, NODES, IMAGE = "site", ("one", "two"), "approved.invalid/site:latest"
-SOURCE = ObserverSection(image="holdfast/observer:1")
+SOURCE = ObserverSection(image="localhost/holdfast/observer:1")
 HANDS = JobSettings("run", SOURCE)
 POLICIES = yaml.safe_load((Path(__file__).parent / "strict/policies.yaml").read_text())
 PROFILE = {

@@ -31,7 +31,7 @@ PROBED = {"ports": [{"containerPort": 8080}], "startupProbe": {"tcpSocket": {"po
 PROBED["startupProbe"]["failureThreshold"] = 60
 SERVER = {"image": OWN_IMAGE, "command": ["python3", "-c", IDLE_SERVER], **PROBED}
 SERVER["lifecycle"] = {"preStop": {"exec": {"command": ["touch", "/data/warned"]}}}
-REDIS = {"image": "holdfast/redis:1", "command": ["redis-server", "--dir", "/data", "--save", "900 1"]}
+REDIS = {"image": "localhost/holdfast/redis:1", "command": ["redis-server", "--dir", "/data", "--save", "900 1"]}
 PODS = {
     "no-shell": {"containers": [{"image": PAUSE}]},
     "shared": {"containers": [{"image": PAUSE}, {"image": PAUSE}], "shareProcessNamespace": True},

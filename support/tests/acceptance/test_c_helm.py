@@ -26,7 +26,7 @@ from support.tests.acceptance.conftest import BEHAVE, HOLDFAST, SYSTEMS, within
 pytestmark = pytest.mark.acceptance
 
 HOME, CHART = "holdfast-helm", str(SYSTEMS / "chart")
-NEXT_IMAGE = f"docker.io/{OWN_IMAGE}"  # another value for the API server, and an image that the nodes have
+NEXT_IMAGE = "localhost/holdfast/observer:2"  # another value for the API server, and an image that the nodes have
 SOON_S = 120.0  # for a rollout of two small pods, or the janitor's repair
 NO_IMAGE = "When a version with a program that cannot be downloaded is released"
 STOPPED = "When every instance of the website is stopped for 20 seconds"

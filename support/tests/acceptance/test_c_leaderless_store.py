@@ -19,7 +19,9 @@ TOYS = Path(__file__).parents[1] / "stores" / "toys"
 def test_the_stores_own_checkers_decide_the_verdict(run, tmp_path, settings, code, words):
     entry = {"statefulset": "etcd", "replicas": 3, "service": "etcd", "recovered_by": "etcd itself", **settings}
     profile = {"promises": ["database"], "cluster": {"namespace": "registries"}, "peers": {"log": entry}}
-    (file := tmp_path / "log.yaml").write_text(yaml.safe_dump(profile | {"observer": {"image": "holdfast/observer:1"}}))
+    (file := tmp_path / "log.yaml").write_text(
+        yaml.safe_dump(profile | {"observer": {"image": "localhost/holdfast/observer:1"}})
+    )
     env = {"HOLDFAST_PLATFORM": "existing", "HOLDFAST_PROFILE": str(file), "PYTHONPATH": str(TOYS)}
     ran = run(HOLDFAST, "test", "--name", "equal databases crashes", "--name", "leader hangs", env=env)
     assert ran.code == code, ran.trouble

@@ -18,7 +18,6 @@ from holdfast.faults import intents
 from holdfast.kube import Cluster, Json
 from holdfast.kube.workloads import is_ready
 from holdfast.profiles.files import file_of
-from holdfast.profiles.observer import OWN_IMAGE
 from holdfast.runner.rbac_manifest import TESTED_NAMESPACE_LABEL
 from holdfast_lab import kubectl
 from holdfast_lab.embedded.platform import EmbeddedProvider
@@ -117,7 +116,7 @@ class Team:
         database = yaml.safe_load(file_of("patroni").read_text())
         body["promises"] = ["web", "postgres"]
         body["cluster"] = {"namespace": SITE}
-        body["observer"] = {"image": f"docker.io/{OWN_IMAGE}"}
+        body["observer"] = {"image": "localhost/holdfast/observer:2"}
         body["postgres"] = {"records": database["postgres"]["orders"] | {"namespace": DATA}}
         body["allow"] = database["allow"] | opt_ins
         self.profile.write_text(yaml.safe_dump(body))

@@ -28,7 +28,7 @@ metadata: {{name: billing}}
 apiVersion: postgresql.cnpg.io/v1
 kind: ImageCatalog
 metadata: {{name: postgres, namespace: billing}}
-spec: {{images: [{{major: 15, image: "holdfast/postgres:1"}}]}}
+spec: {{images: [{{major: 15, image: "localhost/holdfast/postgres:1"}}]}}
 ---
 apiVersion: postgresql.cnpg.io/v1
 kind: Cluster

@@ -27,7 +27,7 @@ def _delivered(run):
 
 def drill(run, folder, old="", new="", rpo=300, command="test --tags @PG-116"):
     """Run holdfast with `old` replaced by `new` in the manifest, and assert that no restored object remains."""
-    profile = yaml.safe_load(file_of("single").read_text()) | {"observer": {"image": "holdfast/observer:1"}}
+    profile = yaml.safe_load(file_of("single").read_text()) | {"observer": {"image": "localhost/holdfast/observer:1"}}
     way = {"file": "restore.yaml", "server": {"app": "restored"}, "user": "postgres", "cronjob": "dump"}
     profile["postgres"]["orders"]["restore"] = {"namespace": "single-restore", "rto_s": 600, "rpo_s": rpo}
     profile["postgres"]["orders"]["restore"]["manifest"] = way
@@ -59,7 +59,7 @@ def test_the_teams_job_restores_the_dump_and_both_figures_are_exported(run, tmp_
     [
         (LOAD, "exit 3", "broken", "the Job load has failed (load exited with 3)"),
         (LOAD, "true", "broken", "The restored copy is empty"),
-        ("holdfast/postgres:1", "holdfast/absent:1", "not known", "ErrImageNeverPull"),
+        ("localhost/holdfast/postgres:1", "localhost/holdfast/absent:1", "not known", "ErrImageNeverPull"),
     ],
     ids=["fails", "empty", "no-image"],
 )

@@ -28,7 +28,9 @@ def _delivered(run):
 
 def in_workspace(run, folder, ending, *words, **more):
     """Run holdfast with a `fail_over` script whose last line is `ending`."""
-    profile = yaml.safe_load(file_of("outside").read_text()) | {"observer": {"image": "holdfast/observer:1"}} | more
+    profile = (
+        yaml.safe_load(file_of("outside").read_text()) | {"observer": {"image": "localhost/holdfast/observer:1"}} | more
+    )
     profile["postgres"]["pages"] |= {"fail_over": ["./cloud", ARGUMENT], "back_within_s": 5}
     (folder / "holdfast.yaml").write_text(yaml.safe_dump(profile))
     (folder / "cloud").write_text(f"#!/bin/sh\n{SAYS}\n{ending}\n")

@@ -25,7 +25,7 @@ FILL_KEYS = "MSET " + " ".join(f"{key} {key}" for key in KEYS)
 READ_KEYS = "MGET " + " ".join(KEYS)
 POSTGRES = {
     "name": "postgres",
-    "image": "docker.io/holdfast/postgres:1",
+    "image": "localhost/holdfast/postgres:1",
     "args": ["postgres-alone"],
     "ports": [{"name": "postgresql", "containerPort": 5432}],
     "volumeMounts": [

@@ -104,7 +104,7 @@ def teams(cluster: Cluster, run: Run, tmp_path_factory: pytest.TempPathFactory) 
         cluster.apply({"apiVersion": "v1", "kind": "Service", "metadata": {"name": "app"}, "spec": service}, name)
     assert within(SOON_S, lambda: all(sum(map(is_ready, cluster.list("pods", name))) == 2 for name in (ONE, TWO)))
     folder, history = tmp_path_factory.mktemp("teams"), fault_log.entries(cluster)
-    made = [Team(ONE, OWN_IMAGE, folder, run), Team(TWO, f"docker.io/{OWN_IMAGE}", folder, run)]
+    made = [Team(ONE, OWN_IMAGE, folder, run), Team(TWO, "localhost/holdfast/observer:2", folder, run)]
     yield made
     run(HOLDFAST, "--profile", ",".join(team.profile() for team in made), "uninstall")
     for team in made:

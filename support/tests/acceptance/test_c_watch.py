@@ -190,7 +190,7 @@ def test_a_failed_upgrade_is_reported_apart_from_the_verdict(release, workspace)
 def test_ctrl_c_reaches_helm_and_still_gives_a_report(release, workspace):
     release.ensure_version(ADDS_INDEX)
     # No node has this image, so Helm waits until it is interrupted. The old pods keep serving.
-    command = [*release.upgrade_command(ADDS_INDEX), "--no-hooks", "--set=image=holdfast/missing:1", "--wait"]
+    command = [*release.upgrade_command(ADDS_INDEX), "--no-hooks", "--set=image=localhost/holdfast/missing:1", "--wait"]
     with workspace.start("watch", "--", *command) as process:
         assert within(TIMEOUT_S, lambda: process.poll() is not None or len(release.pod_versions()) > 2)
         os.killpg(process.pid, signal.SIGINT)

@@ -36,7 +36,9 @@ report.prepare = lambda: None
 raise SystemExit(cli.main(["test", "features"]))
 """
 _TEAM = {
-    "holdfast.yaml": "promises: []\ncluster: {namespace: orders, context: far}\nobserver: {image: holdfast/observer:1}",
+    "holdfast.yaml": (
+        "promises: []\ncluster: {namespace: orders, context: far}\nobserver: {image: localhost/holdfast/observer:1}"
+    ),
     "features/own.feature": "Feature: Ours\n  Scenario: It runs\n    Then the cluster is called far\n",
     "steps/own_steps.py": (
         "from holdfast import then\n\n"

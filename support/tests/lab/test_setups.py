@@ -135,9 +135,8 @@ def test_every_referenced_secret_and_configmap_exists(setup: ExampleSystem) -> N
     entries = system_images.read_images_yaml(setup.folder)
     built = [*entries, *(common[name] for entry in entries for name in entry.get("common", []))]
     names = {name for entry in built for name in entry.get("names", [])}
-    images = {image for image in _named(files, "image") if not image.startswith("localhost/")}  # the cluster's own
-    names.add("docker.io/holdfast/observer:1")  # every node has it
-    assert {f"docker.io/{image}" for image in images} <= names
+    on_every_node = {f"localhost/holdfast/{name}:1" for name in ("observer", "etcd", "traefik")}
+    assert set(_named(files, "image")) <= names | on_every_node
 
 
 @SETUP

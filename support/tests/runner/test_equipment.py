@@ -107,7 +107,7 @@ def test_the_agents_code_fits_into_config_maps() -> None:
     ("platform", "told", "image"),
     [
         ("existing", ObserverSection(), "docker.io/library/python:3.11"),
-        ("embedded", ObserverSection(), "holdfast/observer:1"),
+        ("embedded", ObserverSection(), "localhost/holdfast/observer:1"),
         ("existing", ObserverSection(image="registry.example/python", pull_secret="key"), "registry.example/python"),
     ],
 )

@@ -68,7 +68,7 @@ print("described:", [hit.whom.value for hit in step_faults.faults_named_in([drai
 TEAM_PROFILE = """
 promises: [database]
 cluster: {namespace: shop}
-observer: {image: "holdfast/observer:1"}
+observer: {image: "localhost/holdfast/observer:1"}
 postgres: {orders: {statefulset: db, replicas: 3, account: {secret: db/password, user: shop, database: shop}}}
 """
 

@@ -46,7 +46,7 @@ DATABASE = {
 PROFILE: dict[str, Any] = {
     "promises": ["web", "postgres"],
     "cluster": {"namespace": "shop"},
-    "observer": {"image": "docker.io/holdfast/observer:1"},
+    "observer": {"image": "localhost/holdfast/observer:1"},
     "workloads": {"checkout": {"deployment": "checkout", "replicas": 2, "port": 8080}},
     "postgres": {"orders": DATABASE},
     "web": {"market": {"url": "https://shop.example.org", "workloads": ["checkout"], "uses": ["orders"]}},

@@ -176,7 +176,7 @@ def store_factory(folder: Path, numbers: Sequence[int]) -> Iterator[Any]:
         def store(**keys: object) -> Any:
             entry = {"statefulset": "kafka", "replicas": len(numbers), "service": "kafka", "port": OPEN, **keys}
             profile = {"promises": ["queue"], "cluster": {"namespace": STORES_NAMESPACE}, "kafka": {"events": entry}}
-            profile["observer"] = {"image": "holdfast/observer:1"}
+            profile["observer"] = {"image": "localhost/holdfast/observer:1"}
             return build_world(cluster, observer, written(folder, yaml.safe_dump(profile))).installation.store("queue")
 
         store.cluster = cluster  # type: ignore[attr-defined]

@@ -224,7 +224,7 @@ def test_node_pools_are_brokers_or_controllers(tmp_path):
     controllers = {"owner": "StrimziPodSet/shop-controller", "replicas": 3}
     entry = {"owner": "StrimziPodSet/shop-a,shop-b", "replicas": 4, "controllers": controllers}
     profile = {"promises": ["queue"], "cluster": {"namespace": STORES_NAMESPACE}, "kafka": {"events": entry}}
-    profile["observer"] = {"image": "holdfast/observer:1"}
+    profile["observer"] = {"image": "localhost/holdfast/observer:1"}
     system = build_world(cluster, None, written(tmp_path, yaml.safe_dump(profile))).installation
     assert [pod.name for pod in system.store("queue").pods()] == ["shop-a-0", "shop-a-1", "shop-b-0", "shop-b-1"]
     (complaint,) = (text for state in system.parts.states() for text in state.complaints())

@@ -218,7 +218,9 @@ FEATURE = """Feature: Jobs
 @pytest.mark.process
 def test_a_new_noun_gets_steps_and_tags_and_is_rejected_without_a_feature(tmp_path):
     profile = {"promises": ["queue"], "cluster": {"namespace": "jobs"}, "stream": {"jobs": {"statefulset": "jobs"}}}
-    (tmp_path / "holdfast.yaml").write_text(yaml.safe_dump(profile | {"observer": {"image": "holdfast/observer:1"}}))
+    (tmp_path / "holdfast.yaml").write_text(
+        yaml.safe_dump(profile | {"observer": {"image": "localhost/holdfast/observer:1"}})
+    )
     own = {name: value for name, value in os.environ.items() if not name.startswith("HOLDFAST_")}
     env = own | {"PYTHONPATH": str(TOYS), "KUBECONFIG": str(tmp_path / "none")}
 

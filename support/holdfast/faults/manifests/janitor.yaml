@@ -52,7 +52,7 @@ spec:
       tolerations: [{key: node-role.kubernetes.io/control-plane, operator: Exists, effect: NoSchedule}]
       containers:
         - name: janitor
-          image: holdfast/observer:1
+          image: localhost/holdfast/observer:1
           imagePullPolicy: IfNotPresent
           command: [python3, -m, janitor_agent]
           env:

@@ -27,7 +27,7 @@ spec:
         options: [{name: ndots, value: "2"}, {name: timeout, value: "1"}, {name: attempts, value: "2"}]
       containers:
         - name: observer
-          image: holdfast/observer:1
+          image: localhost/holdfast/observer:1
           imagePullPolicy: IfNotPresent
           command: [python3, -m, observer_agent]
           env:

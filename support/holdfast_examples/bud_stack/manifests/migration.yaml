@@ -8,7 +8,7 @@ spec:
     spec:
       initContainers:
         - name: migrate
-          image: holdfast/bud-stack:1
+          image: localhost/holdfast/bud-stack:1
           imagePullPolicy: IfNotPresent
           envFrom: [{configMapRef: {name: bud-settings}}]
           securityContext:

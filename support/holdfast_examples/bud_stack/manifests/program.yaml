@@ -8,6 +8,6 @@ spec:
     spec:
       containers:
         - name: service
-          image: holdfast/bud-stack:1
+          image: localhost/holdfast/bud-stack:1
           envFrom: [{configMapRef: {name: bud-settings}}]
           startupProbe: {failureThreshold: 60}   # eight pods may start at once on two CPUs

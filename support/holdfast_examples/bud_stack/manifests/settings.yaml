@@ -32,7 +32,7 @@ data:
   FORWARDED_ALLOW_IPS: 127.0.0.1         # who may set X-Forwarded-For without the ingress's token
   CALL_TIMEOUT_S: "5"                    # one call to another service
   RECONCILE_S: "5"                       # interval for syncing the gateway's keys and routes from the database
-  ENGINE_IMAGE: holdfast/bud-stack:1     # of a deployed model
+  ENGINE_IMAGE: localhost/holdfast/bud-stack:1     # of a deployed model
   STATUS_SYNC_S: "5"                     # interval for polling clusters and deployed models
   CONNECT_TIMEOUT_S: "5"                 # one call to a cluster
   TRANSFER_TIMEOUT_S: "10"               # for downloading a model

@@ -11,7 +11,7 @@ spec:
       containers:
         - name: service
         - name: daprd
-          image: holdfast/dapr:1
+          image: localhost/holdfast/dapr:1
           imagePullPolicy: IfNotPresent
           args:
             - --app-id=$(APP_ID)

@@ -62,7 +62,7 @@ spec:
       securityContext: {runAsUser: 10001, runAsGroup: 10001, fsGroup: 10001, runAsNonRoot: true}
       containers:
         - name: redis
-          image: holdfast/redis:1
+          image: localhost/holdfast/redis:1
           imagePullPolicy: IfNotPresent
           args: [redis-alone, --appendonly, "yes", --maxmemory, 64mb]
           ports: [{name: redis, containerPort: 6379}]

@@ -33,5 +33,9 @@ def test_every_package_is_pinned(file: Any) -> None:
 def test_the_manifests_name_images_that_are_built() -> None:
     files = list((COMMON / "manifests").rglob("*.yaml"))
     images = {name for file in files for name in re.findall(r"image: (\S+)", file.read_text())}
-    assert images == {"holdfast/fault-proxy:1", "holdfast/jaeger:1", "holdfast/postgres:1"}
-    assert {f"docker.io/{name}" for name in images} <= {name for entry in IMAGES.values() for name in entry["names"]}
+    assert images == {
+        "localhost/holdfast/fault-proxy:1",
+        "localhost/holdfast/jaeger:1",
+        "localhost/holdfast/postgres:1",
+    }
+    assert images <= {name for entry in IMAGES.values() for name in entry["names"]}

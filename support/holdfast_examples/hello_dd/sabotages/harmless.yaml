@@ -54,7 +54,7 @@
             path: /spec/template/spec/containers/0
             value:
               name: helper
-              image: holdfast/hello-dd:1
+              image: localhost/holdfast/hello-dd:1
               imagePullPolicy: IfNotPresent
               command: [sh, -c, "trap 'exit 0' TERM; while true; do sleep 1 & wait; done"]
               securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}

@@ -15,7 +15,7 @@ spec:
       volumes: [{name: run, emptyDir: {medium: Memory, sizeLimit: 32Mi}}]
       containers:
         - name: django-migrate
-          image: holdfast/shop:1
+          image: localhost/holdfast/shop:1
           args: [django-migrate]
           envFrom: [{configMapRef: {name: app-config}}]
           env:
@@ -105,7 +105,7 @@ spec:
           labelSelector: {matchLabels: {app: jewelry-shop, component: django}}
       containers:
         - name: django
-          image: holdfast/shop:1
+          image: localhost/holdfast/shop:1
           args: [django]
           ports: [{name: http, containerPort: 8000}]
           lifecycle:

@@ -43,7 +43,7 @@ spec:
         - {name: client, secret: {secretName: pgbackrest-client, defaultMode: 0440}}
       containers:
         - name: repository
-          image: holdfast/pgbackrest:1
+          image: localhost/holdfast/pgbackrest:1
           args: [bash, /etc/pgbackrest/keep.sh]
           env: [{name: PGBACKREST_CONFIG, value: /etc/pgbackrest/repository.conf}]
           ports: [{name: archive, containerPort: 8432}]
@@ -64,7 +64,7 @@ spec:
             limits: {cpu: 500m, memory: 128Mi}
         # The server for restores. pgBackRest lets every authorised client write, so the mount is read-only.
         - name: reader
-          image: holdfast/pgbackrest:1
+          image: localhost/holdfast/pgbackrest:1
           imagePullPolicy: IfNotPresent
           args: [pgbackrest, server, --tls-server-port=8433, --tls-server-auth=restore=shop]
           env: [{name: PGBACKREST_CONFIG, value: /etc/pgbackrest/repository.conf}]

@@ -85,7 +85,7 @@ spec:
           labelSelector: {matchLabels: {app: redis, component: server}}
       containers:
         - name: redis
-          image: holdfast/redis:1
+          image: localhost/holdfast/redis:1
           args: [redis-start]
           ports: [{name: redis, containerPort: 6379}]
           envFrom: [{configMapRef: {name: redis-config}}]
@@ -147,7 +147,7 @@ spec:
           labelSelector: {matchLabels: {app: redis, component: sentinel}}
       containers:
         - name: sentinel
-          image: holdfast/redis:1
+          image: localhost/holdfast/redis:1
           args: [sentinel-start]
           ports: [{name: sentinel, containerPort: 26379}]
           envFrom: [{configMapRef: {name: redis-config}}]

@@ -98,7 +98,7 @@ spec:
           labelSelector: {matchLabels: {application: spilo, cluster-name: jewelry-shop-db}}
       containers:
         - name: postgres
-          image: holdfast/postgres:1
+          image: localhost/holdfast/postgres:1
           resources:
             requests: {cpu: 80m, memory: 192Mi}
             limits: {cpu: "1", memory: 384Mi}

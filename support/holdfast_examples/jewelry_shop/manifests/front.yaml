@@ -61,7 +61,7 @@ spec:
         - {name: template, configMap: {name: nginx-config}}
       containers:
         - name: nginx
-          image: holdfast/nginx:1
+          image: localhost/holdfast/nginx:1
           ports: [{name: http, containerPort: 8080}]
           env:
             - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}

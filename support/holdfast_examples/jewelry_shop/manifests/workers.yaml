@@ -32,7 +32,7 @@ spec:
           labelSelector: {matchLabels: {app: jewelry-shop, component: celery-worker}}
       containers:
         - name: celery-worker
-          image: holdfast/shop:1
+          image: localhost/holdfast/shop:1
           args: [celery-worker]
           startupProbe:
             exec: {command: [test, -e, /run/shop/tick]}
@@ -69,7 +69,7 @@ spec:
       terminationGracePeriodSeconds: 5
       containers:
         - name: celery-beat
-          image: holdfast/shop:1
+          image: localhost/holdfast/shop:1
           args: [celery-beat]
           startupProbe:
             exec: {command: [test, -e, /run/shop/tick]}

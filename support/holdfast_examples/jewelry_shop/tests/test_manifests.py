@@ -131,7 +131,7 @@ def test_every_image_is_built():
     entries = yaml.safe_load((HOME / "images.yaml").read_text())
     entries += [common[name] for entry in entries for name in entry.get("common", [])]
     built = {name for entry in entries for name in entry.get("names", [])}
-    assert {f"docker.io/{container['image']}" for container in _containers(*_of_kind(*WORKLOADS))} <= built
+    assert {container["image"] for container in _containers(*_of_kind(*WORKLOADS))} <= built
 
 
 def test_every_service_policy_and_budget_reaches_a_workload():

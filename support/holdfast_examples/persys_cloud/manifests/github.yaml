@@ -23,7 +23,7 @@ spec:
     spec:
       containers:
         - name: service
-          image: holdfast/persys-cloud:1
+          image: localhost/holdfast/persys-cloud:1
           args: [persys_cloud.github]
           ports: [{name: http, containerPort: 8090}]
           env:

@@ -26,7 +26,7 @@ spec:
     spec:
       containers:
         - name: service
-          image: holdfast/persys-cloud:1
+          image: localhost/holdfast/persys-cloud:1
           args: [persys_cloud.scheduler]
           ports: [{name: https, containerPort: 8085}, {name: http, containerPort: 8084}]
           env:

@@ -26,7 +26,7 @@ spec:
     spec:
       containers:
         - name: service
-          image: holdfast/persys-cloud:1
+          image: localhost/holdfast/persys-cloud:1
           args: [persys_cloud.agent]
           ports: [{name: http, containerPort: 8080}]
           env:
@@ -36,7 +36,7 @@ spec:
           volumeMounts: [{name: socket, mountPath: /run/podman}]
         # The engine needs no probes, because the agent is only ready while the engine responds.
         - name: engine
-          image: holdfast/persys-cloud:1
+          image: localhost/holdfast/persys-cloud:1
           imagePullPolicy: IfNotPresent
           command: [/usr/bin/tini, --, engine-start]
           env:

@@ -1,4 +1,4 @@
 - common: [postgres, redis]
-- names: [docker.io/holdfast/django-admin:1]
+- names: [localhost/holdfast/django-admin:1]
   containerfile: images/Containerfile
   requirements: requirements.txt

@@ -1,3 +1,3 @@
 # The gateway reuses the embedded cluster's Traefik image, which exists on the install route `prebuilt`.
-- names: [docker.io/holdfast/gateway-backend:1]
+- names: [localhost/holdfast/gateway-backend:1]
   containerfile: images/Containerfile

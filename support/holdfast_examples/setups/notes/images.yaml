@@ -1,4 +1,4 @@
 - common: [postgres]
-- names: [docker.io/holdfast/notes:1]
+- names: [localhost/holdfast/notes:1]
   containerfile: images/Containerfile
   requirements: requirements.txt

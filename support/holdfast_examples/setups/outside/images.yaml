@@ -1,4 +1,4 @@
 - common: [postgres, redis]
-- names: [docker.io/holdfast/django-admin:1]
+- names: [localhost/holdfast/django-admin:1]
   containerfile: ../django/images/Containerfile
   requirements: ../django/requirements.txt

@@ -1,7 +1,7 @@
 # Django's admin site with PostgreSQL and Redis outside the cluster. Their provider has a failover API.
 promises: [postgres, redis, web]
 cluster: {namespace: outside}
-observer: {image: "holdfast/observer:1"}
+observer: {image: "localhost/holdfast/observer:1"}
 workloads:
   server: {deployment: django, replicas: 2, port: 8000, health: /healthz}
 postgres:

@@ -1,3 +1,3 @@
 - common: [postgres]
-- names: [docker.io/holdfast/pgbouncer:1]
+- names: [localhost/holdfast/pgbouncer:1]
   containerfile: images/Containerfile

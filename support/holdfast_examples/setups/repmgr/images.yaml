@@ -1,3 +1,3 @@
 - common: [fault-proxy]   # for its HAProxy
-- names: [docker.io/holdfast/repmgr:1]
+- names: [localhost/holdfast/repmgr:1]
   containerfile: images/Containerfile

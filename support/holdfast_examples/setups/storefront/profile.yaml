@@ -1,7 +1,7 @@
 # A shop whose checkout calls a workload of its own, another team's Service, and a payment API outside the cluster.
 promises: [web]
 cluster: {namespace: storefront}
-observer: {image: "docker.io/holdfast/observer:1"}
+observer: {image: "localhost/holdfast/observer:2"}
 workloads:
   server: {deployment: shop, replicas: 2, port: 8080, health: /healthz}
   prices: {deployment: prices, port: 8080}

@@ -28,7 +28,7 @@ patches:
     patch: |-
       - op: add
         path: /spec/template/spec/containers/0/image
-        value: holdfast/svetu:1
+        value: localhost/holdfast/svetu:1
   # A call times out after 500 ms. With the default request of 10m, these pods waited up to 430 ms for CPU on a shared node.
   - target: {kind: Deployment, labelSelector: owns=database}
     patch: |-

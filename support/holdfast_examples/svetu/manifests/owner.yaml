@@ -8,7 +8,7 @@ spec:
     spec:
       initContainers:
         - name: migrate
-          image: holdfast/svetu:1
+          image: localhost/holdfast/svetu:1
           imagePullPolicy: IfNotPresent
           envFrom: [{configMapRef: {name: svetu-common}}]
           securityContext:

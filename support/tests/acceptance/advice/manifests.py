@@ -36,7 +36,7 @@ SITE = {
 }
 VALKEY = {
     "name": "valkey",
-    "image": "docker.io/holdfast/valkey:1",
+    "image": "localhost/holdfast/valkey:1",
     "args": ["valkey-server", "--protected-mode", "no", "--dir", "/data", "--appendonly", "no"],
     "ports": [{"name": "valkey", "containerPort": 6379}],
     "volumeMounts": [{"name": "data", "mountPath": "/data"}],

@@ -20,7 +20,6 @@ from holdfast.discovery.profile_findings import components_by_entry, findings_by
 from holdfast.discovery.workload import workloads
 from holdfast.kube.workloads import is_ready
 from holdfast.profiles import load_profile
-from holdfast.profiles.observer import OWN_IMAGE
 from holdfast.programs import conda
 from holdfast.scenario.judging.blame import suggested_fixes
 from holdfast_lab import kubectl
@@ -28,7 +27,7 @@ from holdfast_lab.embedded.platform import EmbeddedProvider
 from support.tests.acceptance.accounts import administrator
 from support.tests.acceptance.conftest import BEHAVE, HOLDFAST, within
 
-IMAGE = f"docker.io/{OWN_IMAGE}"
+IMAGE = "localhost/holdfast/observer:2"
 SETTLE_S = 600.0
 _ATTEMPTS = 3
 

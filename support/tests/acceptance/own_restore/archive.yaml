@@ -8,7 +8,7 @@ spec:
   volumes: [{name: dumps, persistentVolumeClaim: {claimName: dumps, readOnly: true}}]
   containers:
     - name: archive
-      image: holdfast/postgres:1
+      image: localhost/holdfast/postgres:1
       imagePullPolicy: Never
       args: [python3, -m, http.server, --directory=/dumps, "8000"]
       readinessProbe: {tcpSocket: {port: 8000}, periodSeconds: 2}

@@ -25,7 +25,7 @@ spec:
   volumes: [{name: data, emptyDir: {}}]
   containers:
     - name: postgres
-      image: holdfast/postgres:1
+      image: localhost/holdfast/postgres:1
       imagePullPolicy: Never
       args:
         - bash
@@ -49,7 +49,7 @@ spec:
       terminationGracePeriodSeconds: 1
       containers:
         - name: load
-          image: holdfast/postgres:1
+          image: localhost/holdfast/postgres:1
           imagePullPolicy: Never
           env:
             - {name: PGHOST, value: restored}

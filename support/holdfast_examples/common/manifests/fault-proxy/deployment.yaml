@@ -18,7 +18,7 @@ spec:
         - {name: run, emptyDir: {medium: Memory, sizeLimit: 1Mi}}
       containers:
         - name: fault-proxy
-          image: holdfast/fault-proxy:1
+          image: localhost/holdfast/fault-proxy:1
           imagePullPolicy: IfNotPresent
           ports:
             - {name: pages, containerPort: 8404}

@@ -16,7 +16,7 @@ spec:
         - {name: run, emptyDir: {}}
       containers:
         - name: postgres
-          image: holdfast/postgres:1
+          image: localhost/holdfast/postgres:1
           imagePullPolicy: IfNotPresent
           args: [postgres-alone]
           ports: [{name: postgresql, containerPort: 5432}]

@@ -27,7 +27,7 @@ spec:
       securityContext: {runAsUser: 10001, runAsGroup: 10001, runAsNonRoot: true}
       containers:
         - name: trace-store
-          image: holdfast/jaeger:1
+          image: localhost/holdfast/jaeger:1
           imagePullPolicy: IfNotPresent
           ports:
             - {name: spans, containerPort: 4318}

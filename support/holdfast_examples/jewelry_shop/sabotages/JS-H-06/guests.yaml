@@ -4,7 +4,7 @@ metadata: {name: idle-1, labels: {app: idle}}
 spec:
   automountServiceAccountToken: false
   containers:
-    - {name: idle, image: holdfast/shop:1, command: [tini, --, sleep, infinity]}
+    - {name: idle, image: localhost/holdfast/shop:1, command: [tini, --, sleep, infinity]}
 ---
 apiVersion: v1
 kind: Pod
@@ -12,7 +12,7 @@ metadata: {name: idle-2, labels: {app: idle}}
 spec:
   automountServiceAccountToken: false
   containers:
-    - {name: idle, image: holdfast/shop:1, command: [tini, --, sleep, infinity]}
+    - {name: idle, image: localhost/holdfast/shop:1, command: [tini, --, sleep, infinity]}
 ---
 apiVersion: batch/v1
 kind: Job
@@ -24,4 +24,4 @@ spec:
       automountServiceAccountToken: false
       restartPolicy: Never
       containers:
-        - {name: done, image: holdfast/shop:1, command: ["true"]}
+        - {name: done, image: localhost/holdfast/shop:1, command: ["true"]}

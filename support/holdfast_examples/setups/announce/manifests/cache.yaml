@@ -73,7 +73,7 @@ spec:
         - {name: scripts, configMap: {name: scripts}}
       containers:
         - name: redis
-          image: holdfast/redis:1
+          image: localhost/holdfast/redis:1
           imagePullPolicy: IfNotPresent
           args: [bash, /scripts/start.sh, redis]
           ports: [{name: redis, containerPort: 6379}]
@@ -88,7 +88,7 @@ spec:
             requests: {cpu: 5m, memory: 24Mi}
             limits: {memory: 96Mi}
         - name: sentinel
-          image: holdfast/redis:1
+          image: localhost/holdfast/redis:1
           imagePullPolicy: IfNotPresent
           args: [bash, /scripts/start.sh, sentinel]
           ports: [{name: sentinel, containerPort: 26379}]

@@ -1,5 +1,5 @@
 # PostgreSQL with the programs by which CloudNativePG archives and restores. apt does not work in the server's trimmed image.
-FROM docker.io/holdfast/postgres:1 AS server
+FROM localhost/holdfast/postgres:1 AS server
 # buildah leaves the container of a stage without instructions mounted.
 USER 0
 FROM localhost/holdfast/base:1 AS barman

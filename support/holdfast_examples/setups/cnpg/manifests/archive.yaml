@@ -35,7 +35,7 @@ spec:
         - {name: tmp, emptyDir: {medium: Memory}}
       containers:
         - name: seaweedfs
-          image: holdfast/seaweedfs:1
+          image: localhost/holdfast/seaweedfs:1
           ports: [{name: s3, containerPort: 8333}]
           env:
             - {name: WRITER_ID, valueFrom: {secretKeyRef: {name: archive-writer, key: id}}}

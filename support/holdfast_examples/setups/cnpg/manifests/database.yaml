@@ -3,7 +3,7 @@ kind: ImageCatalog                 # declares the PostgreSQL version, which the 
 metadata:
   name: postgres
 spec:
-  images: [{major: 15, image: "holdfast/postgres-barman:1"}]
+  images: [{major: 15, image: "localhost/holdfast/postgres-barman:1"}]
 ---
 apiVersion: postgresql.cnpg.io/v1
 kind: Cluster

@@ -13,11 +13,11 @@ spec:
       nodeSelector: {node-role.kubernetes.io/control-plane: ""}   # so that it survives the loss of the primary's node
       containers:
         - name: manager
-          image: holdfast/cnpg:1
+          image: localhost/holdfast/cnpg:1
           imagePullPolicy: IfNotPresent
           env:
             - name: OPERATOR_IMAGE_NAME
-              value: holdfast/cnpg:1   # the database pods bootstrap from this image
+              value: localhost/holdfast/cnpg:1   # the database pods bootstrap from this image
             - name: MANAGE_WEBHOOK_CONFIGURATIONS
               value: "false"
           resources:

@@ -22,7 +22,7 @@ spec:
       terminationGracePeriodSeconds: 10
       containers:
         - name: redis
-          image: holdfast/redis:1
+          image: localhost/holdfast/redis:1
           args: [redis-alone, --appendonly, "yes", --appendfsync, always]
           ports: [{name: redis, containerPort: 6379}]
           env:

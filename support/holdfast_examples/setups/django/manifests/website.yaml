@@ -41,7 +41,7 @@ spec:
         - {name: scratch, emptyDir: {}}
       initContainers:
         - name: prepare
-          image: holdfast/django-admin:1
+          image: localhost/holdfast/django-admin:1
           imagePullPolicy: IfNotPresent
           args: [sh, -c, "until python3 /etc/django/prepare.py; do sleep 2; done"]   # the database may still be starting
           env:
@@ -64,7 +64,7 @@ spec:
             limits: {memory: 256Mi}
       containers:
         - name: django
-          image: holdfast/django-admin:1
+          image: localhost/holdfast/django-admin:1
           ports: [{name: http, containerPort: 8000}]
           envFrom: [{configMapRef: {name: django-switches}}]
           env:

@@ -16,7 +16,7 @@ spec:
         - {name: scratch, emptyDir: {}}
       containers:
         - name: worker
-          image: holdfast/django-admin:1
+          image: localhost/holdfast/django-admin:1
           args: [python3, -m, celery, --app, reports, worker, --pool, threads, --concurrency, "8",
                  --without-gossip, --without-mingle, --without-heartbeat]
           envFrom: [{configMapRef: {name: django-switches}}]

@@ -48,7 +48,7 @@ spec:
         - {name: tmp, emptyDir: {}}
       containers:
         - name: mariadb
-          image: holdfast/mariadb:1
+          image: localhost/holdfast/mariadb:1
           args: [python3, /etc/mysql/member.py, --defaults-file=/etc/mysql/galera.cnf]
           env:
             - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}

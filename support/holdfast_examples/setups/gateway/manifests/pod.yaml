@@ -8,7 +8,7 @@
   path: /spec/template/spec/containers
   value:
     - name: nginx
-      image: holdfast/gateway-backend:1
+      image: localhost/holdfast/gateway-backend:1
       args: [/usr/sbin/nginx, -c, /etc/site/nginx.conf, -e, stderr]
       ports: [{name: http, containerPort: 8080}, {name: health, containerPort: 9000}]
       volumeMounts: [{name: settings, mountPath: /etc/site, readOnly: true}, {name: scratch, mountPath: /var/lib/nginx}]

@@ -45,7 +45,7 @@ spec:
           labelSelector: {matchLabels: {app: kafka}}
       containers:
         - name: kafka
-          image: holdfast/kafka:1
+          image: localhost/holdfast/kafka:1
           args: [bash, /etc/kafka/start.sh]
           env:
             - {name: APP_PASSWORD, valueFrom: {secretKeyRef: {name: kafka, key: password}}}

@@ -31,7 +31,7 @@ spec:
         - {name: tmp, emptyDir: {}}
       containers:
         - name: mariadb
-          image: holdfast/mariadb:1
+          image: localhost/holdfast/mariadb:1
           args: [bash, -c, 'bash /etc/mysql/install.sh /var/lib/mysql/data && exec "$0" "$@"', mariadbd]
           env:
             - {name: MARIADB_ROOT_PASSWORD, valueFrom: {secretKeyRef: {name: mariadb, key: root-password}}}

@@ -39,7 +39,7 @@ spec:
         - {name: settings, configMap: {name: mongodb}}
       containers:
         - name: mongodb
-          image: holdfast/mongodb:1
+          image: localhost/holdfast/mongodb:1
           args: [bash, /etc/mongodb/start.sh, --bind_ip_all]
           env:
             - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}

@@ -53,7 +53,7 @@ spec:
         - {name: scratch, emptyDir: {}}
       initContainers:
         - name: prepare
-          image: holdfast/notes:1
+          image: localhost/holdfast/notes:1
           imagePullPolicy: IfNotPresent
           args: [python3, /etc/notes/prepare.py]
           envFrom: [{configMapRef: {name: notes-urls}}]
@@ -71,7 +71,7 @@ spec:
             limits: {memory: 256Mi}
       containers:
         - name: notes
-          image: holdfast/notes:1
+          image: localhost/holdfast/notes:1
           ports: [{name: http, containerPort: 8888}]
           envFrom: [{configMapRef: {name: notes-urls}}]
           env:

@@ -63,7 +63,7 @@ spec:
           labelSelector: {matchLabels: {application: patroni, cluster-name: orders-db}}
       containers:
         - name: postgres
-          image: holdfast/postgres:1
+          image: localhost/holdfast/postgres:1
           resources:
             requests: {cpu: 30m, memory: 128Mi}
             limits: {memory: 512Mi}

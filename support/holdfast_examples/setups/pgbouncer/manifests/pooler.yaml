@@ -38,7 +38,7 @@ spec:
         - {name: run, emptyDir: {medium: Memory}}
       containers:
         - name: pgbouncer
-          image: holdfast/pgbouncer:1
+          image: localhost/holdfast/pgbouncer:1
           args:
             - sh
             - -c

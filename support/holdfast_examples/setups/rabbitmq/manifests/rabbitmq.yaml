@@ -45,7 +45,7 @@ spec:
           labelSelector: {matchLabels: {app: rabbitmq}}
       containers:
         - name: rabbitmq
-          image: holdfast/rabbitmq:1
+          image: localhost/holdfast/rabbitmq:1
           args: [bash, /etc/rabbitmq/start.sh]
           env:
             - {name: ADMIN_PASSWORD, valueFrom: {secretKeyRef: {name: rabbitmq, key: admin-password}}}

@@ -41,7 +41,7 @@ spec:
         - {name: scripts, configMap: {name: scripts}}
       containers:
         - name: redis
-          image: holdfast/redis:1
+          image: localhost/holdfast/redis:1
           args: [bash, /scripts/start.sh]
           ports: [{name: redis, containerPort: 6379}, {name: bus, containerPort: 16379}]
           env:

@@ -48,7 +48,7 @@ spec:
         - {name: scripts, configMap: {name: scripts}}
       containers:
         - name: postgres
-          image: holdfast/repmgr:1
+          image: localhost/holdfast/repmgr:1
           args: [bash, /scripts/member.sh]
           ports: [{name: postgresql, containerPort: 5432}]
           env:

@@ -36,7 +36,7 @@ spec:
         - {name: settings, configMap: {name: haproxy}}
       containers:
         - name: haproxy
-          image: holdfast/fault-proxy:1
+          image: localhost/holdfast/fault-proxy:1
           args: [/usr/sbin/haproxy, -f, /etc/haproxy/haproxy.cfg]
           ports: [{name: postgresql, containerPort: 5432}]
           env:

@@ -14,7 +14,7 @@ spec:
         - {name: scripts, configMap: {name: redis-scripts}}
       containers:
         - name: redis
-          image: holdfast/redis:1
+          image: localhost/holdfast/redis:1
           env:
             - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}

@@ -30,7 +30,7 @@ spec:
           volumes: [{name: dumps, persistentVolumeClaim: {claimName: dumps}}]
           containers:
             - name: dump
-              image: holdfast/postgres:1
+              image: localhost/holdfast/postgres:1
               imagePullPolicy: IfNotPresent
               args:
                 - bash

@@ -26,7 +26,7 @@ spec:
         - {name: authority, secret: {secretName: valkey-authority}}
       containers:
         - name: valkey
-          image: holdfast/valkey:1
+          image: localhost/holdfast/valkey:1
           # Pass the password through a pipe, to keep it out of the process list.
           args: [bash, -c, 'exec valkey-server /etc/valkey/valkey.conf - < <(echo "user $VALKEY_USER on >$VALKEY_PASSWORD ~app:* +@all")']
           ports: [{name: valkey, containerPort: 6379}]

@@ -30,7 +30,7 @@ spec:
       automountServiceAccountToken: false
       containers:
         - name: shop
-          image: holdfast/observer:1   # only for its Python
+          image: localhost/holdfast/observer:1   # only for its Python
           ports: [{name: http, containerPort: 8080}]
           resources: {requests: {cpu: 20m, memory: 20Mi}, limits: {memory: 128Mi}}
           args: [python3, /opt/shop/shop.py, "prices:80", "stock.inventory:80", "payments.outside.test:8080"]

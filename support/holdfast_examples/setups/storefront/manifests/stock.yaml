@@ -22,7 +22,7 @@ spec:
       automountServiceAccountToken: false
       containers:
         - name: stock
-          image: holdfast/observer:1   # only for its Python
+          image: localhost/holdfast/observer:1   # only for its Python
           ports: [{name: http, containerPort: 8080}]
           resources: {requests: {cpu: 20m, memory: 20Mi}, limits: {memory: 128Mi}}
           args: [python3, -m, http.server, "8080", --directory, /mnt]

@@ -9,7 +9,7 @@ patches:
       metadata: {name: any}
   - target: {kind: ImageCatalog}
     patch: |
-      - {op: replace, path: /spec/images/0/image, value: "holdfast/postgres:1"}
+      - {op: replace, path: /spec/images/0/image, value: "localhost/holdfast/postgres:1"}
   - target: {kind: Cluster}
     patch: |
       - {op: remove, path: /spec/backup}

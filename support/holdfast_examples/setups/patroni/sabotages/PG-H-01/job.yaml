@@ -11,5 +11,5 @@ spec:
       securityContext: {runAsNonRoot: true, runAsUser: 10002}
       containers:
         - name: report
-          image: holdfast/postgres:1
+          image: localhost/holdfast/postgres:1
           command: ["true"]

@@ -16,7 +16,7 @@ patches:
         path: /spec/template/spec/containers/0
         value:
           name: helper
-          image: holdfast/postgres:1
+          image: localhost/holdfast/postgres:1
           command: [sh, -c, "trap 'exit 0' TERM; while true; do sleep 1 & wait; done"]
           securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
       # A running Job would count as a member when pods are spread. That could put two members on each of two nodes, and

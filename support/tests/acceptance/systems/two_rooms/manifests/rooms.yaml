@@ -19,7 +19,7 @@ spec:
       terminationGracePeriodSeconds: 1
       containers:
         - name: hall
-          image: holdfast/observer:1
+          image: localhost/holdfast/observer:1
           command: [tini, --, sleep, infinity]
           envFrom: [{configMapRef: {name: settings}}, {secretRef: {name: keys}}]
           resources: {requests: {cpu: 5m, memory: 8Mi}}
@@ -38,7 +38,7 @@ spec:
       securityContext: {fsGroup: 10001}
       containers:
         - name: cellar
-          image: holdfast/observer:1
+          image: localhost/holdfast/observer:1
           command: [tini, --, sleep, infinity]
           resources: {requests: {cpu: 5m, memory: 8Mi}}
           volumeMounts: [{name: data, mountPath: /data}]
