@@ -151,7 +151,7 @@ def require_safe_settings(world: World, store: BaseStore, whom: str = "the prima
         broken.explanation = replace(explanation, advice=explanation.advice + Advice(suggested_fixes(risks)))
         raise
     findings = _attach_findings(store)
-    for restriction in stopped_by(findings, data_loss=bool(world.installation.profile.allow.data_loss)):
+    for restriction in stopped_by(findings, data_loss=store.system.profile.may_lose_data(store.name)):
         cause = next(finding for finding in findings if finding.rule.stops is restriction)
         attach_caveat(f"{the(store.name, 'The')}: {cause.line}. So {restriction.value}.")
 
@@ -167,7 +167,7 @@ def _attach_findings(store: BaseStore) -> list[Finding]:
         attach_text("Findings could not be read", str(error))
         return []
     if findings:
-        loss_allowed = bool(store.system.profile.allow.data_loss)
+        loss_allowed = [store.name] if store.system.profile.may_lose_data(store.name) else []
         attach_text("Findings", "\n".join(finding_report_lines({store.name: findings}, data_loss=loss_allowed)))
     return findings
 
@@ -177,10 +177,10 @@ def reject_data_loss_risk(
 ) -> None:
     """Refuse to inject a fault (raise Refusal) if losing the primary could lose confirmed writes.
 
-    The profile's `allow.data_loss` overrides this. `extra_risks` returns further risks of this particular fault.
+    `allow.data_loss` lifts this for the stores that it names. `extra_risks` returns further risks of this fault.
     """
     risks: Sequence[Finding] = ()
-    if extra_risks is not None and not world.installation.profile.allow.data_loss:
+    if extra_risks is not None and not store.system.profile.may_lose_data(store.name):
         risks = as_findings(extra_risks(), rules.UNSAFE_SETTING)
     if not risks:
         risks = safety.blocking_findings(world, store, Stops.PRIMARY)

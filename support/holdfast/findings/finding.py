@@ -20,12 +20,12 @@ class Stops(Enum):
     """What holdfast refuses to do while a finding holds. The value is printed below the finding."""
 
     NOTHING = ""
-    WRITES = "holdfast does not write to it unless the profile sets `allow.data_loss`"
-    PRIMARY = "holdfast injects no fault into a writable member unless the profile sets `allow.data_loss`"
-    PARTITION = "holdfast does not isolate a writable member unless the profile sets `allow.data_loss`"
-    OUTAGE = "holdfast does not delete all its pods at once unless the profile sets `allow.data_loss`"
-    REPLACEMENT = "holdfast does not delete, evict or replace its pods unless the profile sets `allow.data_loss`"
-    RESTART = "holdfast does not restart, delete, evict or replace its pods unless the profile sets `allow.data_loss`"
+    WRITES = "holdfast does not write to it unless `allow.data_loss` names it"
+    PRIMARY = "holdfast injects no fault into a writable member unless `allow.data_loss` names the store"
+    PARTITION = "holdfast does not isolate a writable member unless `allow.data_loss` names the store"
+    OUTAGE = "holdfast does not delete all its pods at once unless `allow.data_loss` names it"
+    REPLACEMENT = "holdfast does not delete, evict or replace its pods unless `allow.data_loss` names it"
+    RESTART = "holdfast does not restart, delete, evict or replace its pods unless `allow.data_loss` names it"
     FAULTS = "holdfast injects no fault into it"
 
 
@@ -168,7 +168,7 @@ def as_findings(risks: Iterable[str], rule: Rule, promises: PromiseIds = ()) -> 
 def stopped_by(findings: Iterable[Finding], *, data_loss: bool = False) -> list[Stops]:
     """Return the actions that holdfast refuses because of these findings.
 
-    `data_loss` is whether the profile sets `allow.data_loss`, which lifts most of these restrictions.
+    `data_loss` is whether `allow.data_loss` names their store or workload, which lifts most of these restrictions.
     """
     stopped: list[Stops] = []
     for finding in findings:

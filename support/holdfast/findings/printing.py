@@ -12,17 +12,17 @@ from holdfast.findings.values import merge_yaml
 
 
 def finding_report_lines(
-    by_subject: Mapping[str, Sequence[Finding]], *, data_loss: bool = False, running: Container[str] = ()
+    by_subject: Mapping[str, Sequence[Finding]], *, data_loss: Container[str] = (), running: Container[str] = ()
 ) -> Iterator[str]:
     """Yield the lines of the findings report: each finding, what holdfast refuses to do because of it, then the fixes.
 
-    `by_subject` has the findings of each website or store. `data_loss` is the profile's `allow.data_loss`. `running`
+    `by_subject` has the findings of each website or store. `data_loss` names those that may lose data. `running`
     has the ids of the promises that can be tested here; only those are suggested for verifying a fix.
     """
     all_findings: list[Finding] = []
     for subject, findings in by_subject.items():
         all_findings.extend(findings)
-        stopped = stopped_by(findings, data_loss=data_loss)
+        stopped = stopped_by(findings, data_loss=subject in data_loss)
         for stop in stopped:
             for finding in findings:
                 if finding.rule.stops is stop:

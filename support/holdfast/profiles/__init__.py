@@ -20,6 +20,7 @@ from holdfast.profiles.mistakes import MAX_REPORTED_ERRORS, describe_errors
 from holdfast.profiles.model import Profile
 from holdfast.profiles.names import GENERAL_FOLDERS, mistakes_in_names, names_at, nouns_in, unknown_name_errors
 from holdfast.profiles.own import own_sections
+from holdfast.profiles.unnamed_opt_in import convert_data_loss
 from holdfast.profiles.variables import substitute_variables
 
 __all__ = ["DEFAULT_PROFILE", "GENERAL_FOLDERS", "Profile", "known_profiles", "load_profile", "profile_names"]
@@ -52,6 +53,7 @@ def load_profile(name: str) -> Profile:
         body = format1.convert_and_warn(body, file)
     if variable_errors:  # whatever else seems wrong may follow from these
         raise _invalid_profile_error(file, variable_errors)
+    body = convert_data_loss(body, file)
     own_flags, own_errors = _validate_own_section(body)
     other_errors = chain(
         document.mistakes("the profile"),

@@ -43,18 +43,23 @@ def convert_profile(body: dict[str, Any]) -> tuple[dict[str, Any], str]:
             parent = parent.setdefault(key, {}) if isinstance(parent, dict) else None
         if isinstance(parent, dict):  # else a section is not a mapping, which validation reports
             parent[target[-1]] = f"{value}{suffix}" if suffix else value
-    guard = "Stopping a primary that could lose confirmed writes now needs `allow: {data_loss: <reason>}`."
+    guard = "Stopping a primary that could lose confirmed writes now needs `allow: {data_loss: {<name>: <reason>}}`."
     return new, f"Obsolete keys, which have no effect: {', '.join(obsolete) or 'none'}. {guard}"
 
 
 def convert_and_warn(body: dict[str, Any], file: Path) -> dict[str, Any]:
     """Convert a raw profile from format 1, and warn once per command that its file is outdated."""
     new, note = convert_profile(body)
+    warn_once(file, f"{file.name} is in format 1, which is old; `holdfast upgrade {file}` converts it. {note}")
+    return new
+
+
+def warn_once(file: Path, message: str) -> None:
+    """Print a message about an outdated profile, unless this command has already printed one about that file."""
     noted = os.environ.get(_WARNED_VARIABLE, "")
     if str(file.absolute()) not in noted.splitlines():
         os.environ[_WARNED_VARIABLE] = f"{noted}\n{file.absolute()}"
-        sys.stderr.write(f"{file.name} is in format 1, which is old; `holdfast upgrade {file}` converts it. {note}\n")
-    return new
+        sys.stderr.write(f"{message}\n")
 
 
 def _flatten(node: Any, path: YamlKeyPath) -> Iterator[tuple[YamlKeyPath, Any]]:

@@ -207,6 +207,7 @@ class Profile(_Stores):
     """the settings of an example system or a system plugin that `promises` lists"""
 
     _home_namespace: str = PrivateAttr("")  # set by `seen_from`
+    _only_store: str = PrivateAttr("")  # set by `narrow_profile`, which renames that store
 
     @model_validator(mode="after")
     def _validate_namespaces(self) -> Profile:
@@ -236,6 +237,15 @@ class Profile(_Stores):
             if unknown := [host for host in getattr(self.allow, key) if host not in hosts and "/" not in host]:
                 known = ", ".join(hosts) or "none"
                 raise ValueError(f"allow.{key}: no store has the `external.host` {unknown[0]}; the profile has {known}")
+        return self
+
+    @model_validator(mode="after")
+    def _validate_data_loss(self) -> Profile:
+        """Require every name under `allow.data_loss` to be a store or workload of this profile."""
+        known = [*self.stores, *self.workloads]
+        if unknown := [name for name in self.allow.data_loss if name not in known]:
+            names = ", ".join(known) or "none"
+            raise ValueError(f"allow.data_loss: no store or workload is named {unknown[0]}; the profile has {names}")
         return self
 
     @property
@@ -290,6 +300,14 @@ class Profile(_Stores):
         """Return <namespace>/<Kubernetes name>, as opt-ins name an entry in another namespace. Empty for any other."""
         namespace = self.namespace_of(name)
         return "" if namespace == self.home_namespace else f"{namespace}/{self.entry(self.main_entry_of(name)).name}"
+
+    def name_in_file(self, name: str) -> str:
+        """Return the name that the profile's file has for an entry, which a scenario may know as "database"."""
+        return self._only_store or self.main_entry_of(name)
+
+    def may_lose_data(self, name: str) -> bool:
+        """Return whether `allow.data_loss` names this store or workload."""
+        return self.name_in_file(name) in self.allow.data_loss
 
     def why_no_faults_on(self, name: str) -> str:
         """Return the opt-in that a fault on this entry lacks because it is in another namespace, or ""."""

@@ -13,6 +13,12 @@ from holdfast.profiles.section import Section
 from holdfast.profiles.values import validate_opt_in, validate_reason
 
 PER_HOST_OPT_INS = ("fail_over", "test_data")  # the keys of `allow` that name hosts
+# The keys of `allow` that name what they cover, each with the error for a value of another form.
+_MAPPING_FORMS = {
+    **dict.fromkeys(PER_HOST_OPT_INS, 'an external store needs an opt-in for its host: write {<host>: "<reason>"}'),
+    "faults_on": 'name each store or workload: write {<namespace>/<name>: "<reason>"}',
+    "data_loss": 'name each store or workload: write {<name>: "<reason>"}',
+}
 DURATION_PATTERN = re.compile(r"(?:[1-9]\d*(?:\.\d+)?|0\.0*[1-9]\d*) (?:millisecond|second|minute|hour)s?")
 
 
@@ -108,8 +114,8 @@ class Lacks(Section):
 class Allow(Section):
     """Opt-ins for what holdfast does not do by default. Each value is the reason why that is acceptable here."""
 
-    data_loss: str = ""
-    """why a primary may be stopped even though confirmed writes can be lost"""
+    data_loss: dict[str, str] = {}
+    """why a fault may cost a store or workload its data, as {<name in this profile>: <reason>}"""
     node_agent: str = ""
     """why a privileged pod may run on a node during a fault, to freeze a pod or disturb its network, CPU or memory"""
     cordon: str = ""
@@ -132,12 +138,12 @@ class Allow(Section):
     @classmethod
     def _validate_opt_ins(cls, raw: Any, info: ValidationInfo) -> Any:
         """Require each opt-in to be a real reason, or a mapping from its targets to reasons."""
-        if info.field_name not in (*PER_HOST_OPT_INS, "faults_on"):
+        if info.field_name not in _MAPPING_FORMS:
             return validate_opt_in(raw)
+        if info.field_name == "data_loss" and not isinstance(raw, dict):
+            validate_opt_in(raw)  # "no" or a placeholder gets its own error
         if not isinstance(raw, dict) or not all(str(validate_opt_in(text)).strip() for text in raw.values()):
-            if info.field_name == "faults_on":
-                raise ValueError('name each store or workload: write {<namespace>/<name>: "<reason>"}')
-            raise ValueError('an external store needs an opt-in for its host: write {<host>: "<reason>"}')
+            raise ValueError(_MAPPING_FORMS[info.field_name])
         return raw
 
     def why_no_fail_over(self, host: str) -> str:

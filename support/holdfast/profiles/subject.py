@@ -15,5 +15,7 @@ def narrow_profile(profile: Profile, entry: str) -> Profile:
     if store := profile.stores.get(entry):
         profile = profile.seen_from(profile.namespace_of(entry))
         empty_sections: dict[str, object] = {key: {} for key in ("workloads", *KINDS, "web")}
-        return profile.model_copy(update=empty_sections | {profile.kind_of(entry): {store.noun: store}})
+        narrowed = profile.model_copy(update=empty_sections | {profile.kind_of(entry): {store.noun: store}})
+        narrowed._only_store = profile.name_in_file(entry)
+        return narrowed
     return profile.model_copy(update={"web": {entry: profile.web[entry]}}) if entry in profile.web else profile

@@ -51,7 +51,10 @@ redis:
       reaches: [cache, cache watcher]
 web:
   shop: {url: "http://jewelry-shop.local", workloads: [front, application]}
-allow: {data_loss: "This shop has no customers but the tests."}
+allow:
+  data_loss:
+    database: "This shop has no customers but the tests."
+    cache: "This shop has no customers but the tests."
 quota: {pods: 30, requests.cpu: 1200m, requests.memory: 3200Mi, limits.cpu: "20", limits.memory: 6144Mi, persistentvolumeclaims: 12, requests.storage: 5Gi, services: 16, configmaps: 12, secrets: 10}
 container_sizes:
   max: {cpu: "2", memory: 1Gi}

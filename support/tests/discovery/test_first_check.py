@@ -69,7 +69,7 @@ def test_blocked_faults_are_marked_and_no_primary_is_mentioned(trial: DiscoveryR
     assert "2 of them would not inject their fault until you fix the findings above." in lines
     assert "Without those findings, a full run would temporarily stop:" in lines
     assert "primary" not in "\n".join(lines).replace("multi-primary", "") + trial.output
-    allowed = told(trial, {"data_loss": "test data"})
+    allowed = told(trial, {"data_loss": {trial.discovery.components[0].name: "test data"}})
     assert "A full run would temporarily stop:" in allowed
     assert not any("not injected" in line or "not inject their fault" in line for line in allowed)
 

@@ -134,7 +134,8 @@ def test_profile_check_names_the_node_that_carries_the_quorum() -> None:
 def test_allowing_data_loss_does_not_allow_a_deadlocked_start(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(RabbitMq, "outage_risks", lambda _: [])
     trial = DiscoveryRun(brokers.bitnami_rabbitmq(), tmp_path)
-    store = Deployed(trial.api, "rabbitmq", dict(trial.discovery.components[0].entry), allow={"data_loss": "test data"})
+    allow = {"data_loss": {"db": "test data"}}
+    store = Deployed(trial.api, "rabbitmq", dict(trial.discovery.components[0].entry), allow=allow)
     assert "podManagementPolicy" in store.skip_reason()
 
 

@@ -218,13 +218,15 @@ def flapping(monkeypatch: pytest.MonkeyPatch) -> Any:
     monkeypatch.setattr(health_checks, "SYSTEM_CLOCK", clock, raising=False)
     world: Any = world_of(shop())
     world.eventually, world.suite.limits = partial(eventually, clock=clock), Limits()
-    world.installation.clients, world.installation.profile.allow = list, fake(data_loss="for tests")
+    world.installation.clients, world.installation.profile.may_lose_data = list, lambda _: True
     world.find_traffic = lambda: None
     world.installation.database = fake(
         has_primary_label=True,
         leadership=lambda _: health_checks.Leadership("", [] if int(clock.time) % 2 else ["2 are labelled"], 2, []),
         findings=lambda *_: [],
         entry=PARTS["database"],
+        name="database",
+        system=world.installation,
     )
     return world
 

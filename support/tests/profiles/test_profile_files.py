@@ -51,6 +51,7 @@ def refused(content: str | bytes) -> str:
 @pytest.mark.parametrize("word", ['"no"', "no", "No.", "false", "'off'", "yes", "true", "0", "'0'", '" "', ""])
 def test_yes_or_no_is_rejected_as_a_reason(word: str) -> None:
     keys = [f"{key}:\n    db.example.org" if key in PER_HOST_OPT_INS else key for key in Allow.model_fields]
+    keys[keys.index("data_loss")] += ":\n    server"
     keys[keys.index("faults_on")] += ":\n    data/orders-db"
     places = [f"allow:\n  {key}: " for key in keys] + [f"lacks:\n  {key}: " for key in Lacks.model_fields]
     assert [place for place in places if "write a reason in words" not in refused(SITE + place + word)] == []
@@ -73,7 +74,7 @@ def test_an_impossible_date_is_reported() -> None:
 
 @pytest.mark.parametrize("reason", ["No customers here.", "Data loss is acceptable.", "#4711", "テスト用", ""])
 def test_a_real_reason_is_accepted(reason: str) -> None:
-    assert loaded(f'{SITE}allow: {{data_loss: "{reason}"}}').allow.data_loss == reason
+    assert loaded(f'{SITE}allow: {{data_loss: "{reason}"}}').allow.data_loss.get("server", "") == reason
 
 
 @pytest.mark.parametrize(

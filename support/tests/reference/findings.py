@@ -22,7 +22,7 @@ at risk. `holdfast init`, `holdfast discover` and `holdfast profile check` print
 ```text
 sessions: the master confirms writes without any replica (min-replicas-to-write 0) (RD-110) \
 [redis-writes-without-replica]
-  So holdfast does not isolate a writable member unless the profile sets `allow.data_loss`.
+  So holdfast does not isolate a writable member unless `allow.data_loss` names the store.
 ```
 
 A code stays the same in later releases, but the wording may change. Each code below links to the file that defines it.

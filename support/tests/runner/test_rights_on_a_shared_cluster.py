@@ -61,7 +61,7 @@ def documented() -> dict[str, set[tuple[str, str]]]:
 
 @pytest.mark.parametrize("name", [*MINIMAL, *SHIPPED])
 def test_nothing_can_be_changed_cluster_wide_without_an_opt_in(name: str) -> None:
-    others = Allow(data_loss="a test", node_agent="a test")
+    others = Allow(data_loss={"database": "a test"}, node_agent="a test")
     assert changes(loaded(name).model_copy(update={"allow": others, "lacks": Lacks()})) == set()
 
 

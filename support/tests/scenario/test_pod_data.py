@@ -104,7 +104,7 @@ def findings(api, drafted=None):
 def test_a_fault_that_replaces_the_pod_needs_an_opt_in(injected):
     api = install(EMPTY_DIR, command=SQLITE)
     assert "/data/library.db is on an emptyDir" in refusal(api, injected)
-    assert not refusal(api, injected, allow={"data_loss": "Only test data."})
+    assert not refusal(api, injected, allow={"data_loss": {"books": "Only test data."}})
     assert not refusal(api, injected, workload={"stateless": "The file is downloaded at each start."})
     assert not refusal(install(CLAIM, command=SQLITE), injected)
 

@@ -69,7 +69,7 @@ def test_the_shop_store_profiles_need_no_shop_specific_settings(name: str) -> No
     profile = load_profile(str(project_dir() / "support/holdfast_examples/jewelry_shop/profiles" / f"{name}.yaml"))
     (entry,) = [*profile.postgres, *profile.redis]
     assert narrow_profile(profile, entry).unmet_need("postgres.patroni" if profile.postgres else "redis.sentinel") == ""
-    assert (profile.own, profile.allow.data_loss) == ({}, "")
+    assert (profile.own, profile.allow.data_loss) == ({}, {})
 
 
 def test_a_missing_prerequisite_is_reported_per_entry(tmp_path: Path) -> None:
@@ -125,13 +125,14 @@ def test_async_replicas_are_healthy_but_killing_the_primary_needs_an_opt_in(worl
     ) as refusal:
         health_checks.reject_data_loss_risk(world, database)
     assert refusal.value.exit_code == ExitCode.UNSAFE_TARGET
-    allowed = system.profile.allow.model_copy(update={"data_loss": "a test"})
+    allowed = system.profile.allow.model_copy(update={"data_loss": {"orders": "a test"}})
     system.profile = system.profile.model_copy(update={"allow": allowed})
     health_checks.reject_data_loss_risk(world, database)
 
 
 def test_a_transient_risk_is_waited_out_but_an_unsafe_setting_is_refused(world: World) -> None:  # noqa: F811
     store = MagicMock()
+    store.system.profile.may_lose_data.return_value = False
     risks_per_poll = [["the record names no member as synchronous"], [], [Final("fsync is off")]]
     store.findings.side_effect = [as_findings(risks, rules.UNSAFE_SETTING) for risks in risks_per_poll]
     health_checks.reject_data_loss_risk(world, store)

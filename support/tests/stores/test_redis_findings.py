@@ -223,7 +223,7 @@ def test_a_fault_that_is_aimed_at_something_else_spares_a_primary_at_risk(server
     drain.pods = ["redis-1"]
     harmless(world, drain)
     system = world.installation
-    system.profile = system.profile.model_copy(update={"allow": fake(data_loss="a test")})
+    system.profile = system.profile.model_copy(update={"allow": fake(data_loss={system.cache.name: "a test"})})
     harmless(world, cut("redis-0", "10.0.0.9"))
 
 

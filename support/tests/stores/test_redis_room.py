@@ -70,7 +70,7 @@ def test_the_limit_of_the_container_counts_as_well(servers: LocalRedis) -> None:
 
 def test_the_opt_in_allows_writes_despite_low_memory(servers: LocalRedis) -> None:
     system = crowded(servers, 300_000).installation
-    allowed = system.profile.allow.model_copy(update={"data_loss": "a test"})
+    allowed = system.profile.allow.model_copy(update={"data_loss": {"sessions": "a test"}})
     system.profile = system.profile.model_copy(update={"allow": allowed})
     assert write(system.cache.write())[0] == "ok"
 

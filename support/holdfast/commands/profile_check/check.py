@@ -118,7 +118,7 @@ class ProfileCheckResult:
             yield f"The system is scaled to zero. To start it, run `{self.wake_command}`."
         yield from _titled_list("Different from the profile:", self.differences)
         yield from self.connection_lines
-        allowed = bool(self.profile and self.profile.allow.data_loss)
+        allowed = self.profile.allow.data_loss if self.profile else {}
         running: set[str] = set()
         for _, tags in self.runnable:
             running.update(promise_ids(tags))

@@ -17,6 +17,7 @@ from holdfast.findings.finding import Finding, Stops
 from holdfast.kube import ApiError
 from holdfast.observer import presence
 from holdfast.observer.observer import ObserverError, RespError
+from holdfast.profiles import Profile
 from holdfast.profiles.stores import StoreSection
 from holdfast.scenario.guards.outage_recovery import require_manager_recovery, require_recovery
 from holdfast.scenario.guards.pod_data.effects import (
@@ -38,7 +39,6 @@ from holdfast.scenario.world import World
 
 MEMBER_QUERY_TIMEOUT_S = 10.0  # seconds to query all members
 _POLL_INTERVAL_S = 0.5
-_OPT_IN = 'Make the change below. Or, if this is only test data, opt in through the profile: allow: {data_loss: "..."}'
 _PREDICTIONS = {
     Stops.FAULTS: "The {store} would not recover automatically",
     Stops.PRIMARY: "Confirmed data could be lost if {member} of the {store} failed",
@@ -64,10 +64,10 @@ def _passed_checks(world: World) -> PassedSafetyChecks:
 def blocking_findings(world: World, store: Workload, stop: Stops) -> list[Finding]:
     """Return the store's risky settings that forbid an action. `stop` is the kind of action, such as a partition.
 
-    Wait briefly for transient findings to clear. With `allow.data_loss` in the profile, the result is empty unless
+    Wait briefly for transient findings to clear. If `allow.data_loss` names the store, the result is empty unless
     `stop` is `Stops.FAULTS`.
     """
-    if stop is not Stops.FAULTS and world.installation.profile.allow.data_loss:
+    if stop is not Stops.FAULTS and store.system.profile.may_lose_data(store.name):
         return []
     deadline = Deadline(world.suite.limits.at_rest)
     while findings := store.findings(Deadline(MEMBER_QUERY_TIMEOUT_S), stop):
@@ -87,17 +87,26 @@ def blocked_fault_error(world: World, store: Workload, findings: Sequence[Findin
     stop = findings[0].rule.stops
     is_leaderless = isinstance(store.entry, StoreSection) and not store.entry.has_leader
     prediction = _PREDICTIONS[stop].format(store=store.name, member="a member" if is_leaderless else "the primary")
+    opt_in = _fix_or_opt_in(store.system.profile, store.name)
     tags = set(world.tags or ())
     breaks_own_promise = any(tags.intersection(finding.promises) for finding in findings)
     if breaks_own_promise and stop in (Stops.PARTITION, Stops.OUTAGE):
         advice = Advice(suggested_fixes(findings))
         return Broken(
-            Explanation(f"{prediction}, so {consequence}.", observations=findings, remedies=[_OPT_IN], advice=advice)
+            Explanation(f"{prediction}, so {consequence}.", observations=findings, remedies=[opt_in], advice=advice)
         )
     remedy = f"{consequence.capitalize()}."
     if stop is not Stops.FAULTS:
-        remedy += f" {_OPT_IN}"
+        remedy += f" {opt_in}"
     return _unsafe_action_error(prediction, findings, remedy)
+
+
+def _fix_or_opt_in(profile: Profile, name: str) -> str:
+    """Return the remedy for a risk to the data of this store or workload, with the opt-in that names it."""
+    return (
+        "Make the change below. Or, if its data is expendable, name it in the profile: "
+        f'allow: {{data_loss: {{{profile.name_in_file(name)}: "<reason>"}}}}'
+    )
 
 
 def _unsafe_action_error(reason: str, findings: Sequence[Finding], remedy: str) -> Refusal:
@@ -124,12 +133,13 @@ def require_test_data_allowed(store: Workload) -> None:
 
 
 def require_free_space(store: Workload) -> None:
-    """Raise Refusal if holdfast's writes would fill a disk or evict keys, unless the profile allows data loss."""
-    if store.system.profile.allow.data_loss:
+    """Raise Refusal if holdfast's writes would fill a disk or evict keys, unless `allow.data_loss` names the store."""
+    if store.system.profile.may_lose_data(store.name):
         return
     if findings := store.findings(Deadline(MEMBER_QUERY_TIMEOUT_S), Stops.WRITES):
         reason = f"{the(store.name, 'The')} has too little free space for holdfast's test data"
-        raise _unsafe_action_error(reason, findings, f"Nothing was written. {_OPT_IN}")
+        remedy = f"Nothing was written. {_fix_or_opt_in(store.system.profile, store.name)}"
+        raise _unsafe_action_error(reason, findings, remedy)
 
 
 def require_free_space_in_stores(site: Installation) -> None:
@@ -155,9 +165,8 @@ def require_safe_fault(world: World, fault: Fault, hit: Sequence[Pod], consequen
     for name in profile.workloads:
         pod_names = _names_in(profile.namespace_of(name), pods)
         if findings := erased_from_application(world, fault, name, pod_names, nodes):
-            raise _unsafe_action_error(
-                f'This fault could erase the data of "{name}"', findings, f"{consequence.capitalize()}. {_OPT_IN}"
-            )
+            remedy = f"{consequence.capitalize()}. {_fix_or_opt_in(profile, name)}"
+            raise _unsafe_action_error(f'This fault could erase the data of "{name}"', findings, remedy)
     if fault.kind not in GENTLE:
         _protect_stores(world, fault, pods, nodes, consequence)
 

@@ -278,7 +278,7 @@ class RabbitMq(
 
         This is needed only with `allow.data_loss`, which would otherwise let the outage go ahead.
         """
-        if self.entry.recovered_by or not self.system.profile.allow.data_loss:
+        if self.entry.recovered_by or not self.system.profile.may_lose_data(self.name):
             return
         if all(body["spec"].get("podManagementPolicy") == "Parallel" for body in self.system.parts.objects(self.name)):
             return

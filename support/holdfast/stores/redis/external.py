@@ -167,7 +167,7 @@ class ExternalRedis(OutsideStore, RespWorkload, ReportsConnectionLimits):
         prefix = self.entry.key_prefix
         if problems := self.unsettled(Deadline(QUERY_TIMEOUT_S)) or self._check_probe_commands():
             raise Unknown(f"{problems[0]}, so nothing was written")
-        reserve = 0 if system.profile.allow.data_loss else memory.RESERVE_BYTES
+        reserve = 0 if system.profile.may_lose_data(self.name) else memory.RESERVE_BYTES
         target = {"host": with_port(self.address.host, self.address.port), "outside": True}
         settings = {**self.login, **target, "prefix": prefix, "reserve": reserve, "waits": False}
         settings |= keys.lifetime_settings()

@@ -121,7 +121,8 @@ def remove(redis: Redis, keys: Sequence[str], leftover_record: LeftoverCounter) 
 
 def _key_settings(redis: Redis) -> dict[str, Any]:
     """Return the probe settings for the key prefix, and for how many bytes of memory to leave free."""
-    return {"prefix": redis.key(""), "reserve": 0 if redis.system.profile.allow.data_loss else RESERVE_BYTES}
+    reserve = 0 if redis.system.profile.may_lose_data(redis.name) else RESERVE_BYTES
+    return {"prefix": redis.key(""), "reserve": reserve}
 
 
 def start_node_local_probe(redis: Redis, traffic: Traffic, master: Pod) -> str:

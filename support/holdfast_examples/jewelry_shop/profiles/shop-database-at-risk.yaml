@@ -8,4 +8,4 @@ postgres:
     service: jewelry-shop-db
     account: {secret: postgres-secrets/superuser-password, user: postgres, database: postgres}
     patroni: {role_label: spilo-role, leader: master}
-allow: {data_loss: "Only tests use this shop."}
+allow: {data_loss: {sales: "Only tests use this shop."}}

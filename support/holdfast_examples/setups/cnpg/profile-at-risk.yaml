@@ -9,6 +9,6 @@ postgres:
     followers: orders-ro
     account: {secret: orders-app/password, user: app, database: app}
 allow:
-  data_loss: "Only tests use this database."
+  data_loss: {orders: "Only tests use this database."}
   node_agent: "Only tests run on these nodes."
   cordon: "Only tests run on these nodes."

@@ -10,6 +10,6 @@ mysql:
     recovered_by: its start script, member.py
     account: {secret: galera/password, user: app, database: shop}
 allow:
-  data_loss: "Only tests use this database."
+  data_loss: {orders: "Only tests use this database."}
   node_agent: "Only tests run on these nodes."
   cordon: "Only tests run on these nodes."

@@ -11,6 +11,6 @@ kafka:
     topics: [prices]
     acks: 1
 allow:
-  data_loss: "Only tests use this broker."
+  data_loss: {events: "Only tests use this broker."}
   node_agent: "Only tests run on these nodes."
   cordon: "Only tests run on these nodes."

@@ -10,6 +10,6 @@ kafka:
     password: kafka/password
     topics: [clicks]
 allow:
-  data_loss: "Only tests use this broker."
+  data_loss: {events: "Only tests use this broker."}
   node_agent: "Only tests run on these nodes."
   cordon: "Only tests run on these nodes."

@@ -7,6 +7,6 @@ mysql:
     service: mariadb
     account: {secret: mariadb/password, user: app, database: shop}
 allow:
-  data_loss: "Only tests use this database."
+  data_loss: {orders: "Only tests use this database."}
   node_agent: "Only tests run on these nodes."
   cordon: "Only tests run on these nodes."

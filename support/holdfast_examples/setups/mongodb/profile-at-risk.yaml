@@ -9,6 +9,6 @@ mongodb:
     database: shop
     account: {secret: mongodb/password, user: holdfast}
 allow:
-  data_loss: "Only tests use this database."
+  data_loss: {orders: "Only tests use this database."}
   node_agent: "Only tests run on these nodes."
   cordon: "Only tests run on these nodes."

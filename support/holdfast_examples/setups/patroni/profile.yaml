@@ -10,6 +10,6 @@ postgres:
     account: {secret: postgres-secrets/superuser-password, user: postgres, database: postgres}
     patroni: {}
 allow:
-  data_loss: "Only tests use this database."
+  data_loss: {orders: "Only tests use this database."}
   node_agent: "Only tests run on these nodes."
   cordon: "Only tests run on these nodes."

@@ -12,6 +12,6 @@ rabbitmq:
     queues: [mails]
     persistent: true
 allow:
-  data_loss: "Only tests use this broker."
+  data_loss: {broker: "Only tests use this broker."}
   node_agent: "Only tests run on these nodes."
   cordon: "Only tests run on these nodes."

@@ -39,7 +39,7 @@ def blocking_finding_codes(
     for name, store in profile.stores.items():
         if store == entry:
             store_findings.extend(findings.get(name, ()))
-    stops = stopped_by(store_findings, data_loss=bool(profile.allow.data_loss))
+    stops = stopped_by(store_findings, data_loss=scenario_profile.may_lose_data(hit.entries[0]))
     return {
         finding.rule.code
         for finding in store_findings
@@ -55,7 +55,7 @@ def _blocking_application_findings(world: World, findings: Mapping[str, Sequence
     profile, names = world.installation.profile, list(hit.entries)
     if hit.means is means.LOAD and profile.web:  # after a load spike, an autoscaler may remove any pod
         names = [name for name in profile.site.workloads if profile.entry(name).autoscaler]
-    if profile.allow.data_loss or not names:
+    if not names or profile.may_lose_data(names[0]):
         return set()
     name = names[0]
     codes = set()

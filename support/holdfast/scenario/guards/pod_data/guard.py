@@ -37,12 +37,12 @@ def _findings_cache(world: World) -> _FindingsCache:
 
 
 def data_at_risk(world: World, name: str) -> list[Finding]:
-    """Return findings about data that exists only in an application's pods, unless the profile allows data loss.
+    """Return findings about data that exists only in an application's pods, unless `allow.data_loss` names it.
 
     The result is kept for the scenario, so a step that times its fault can call this before it starts the clock.
     """
     profile = world.suite.profile
-    if profile.allow.data_loss or name not in profile.workloads:
+    if name not in profile.workloads or profile.may_lose_data(name):
         return []
     assessed = _findings_cache(world)
     if name not in assessed.findings:
@@ -61,7 +61,7 @@ def erased_from_application(
     entry = profile.workloads[name]
     if _resizes_or_releases(world, fault, name):
         return data_at_risk(world, name)
-    if fault.kind in GENTLE or profile.allow.data_loss:
+    if fault.kind in GENTLE or profile.may_lose_data(name):
         return []
     # A pod's name begins with that of its workload, which Kubernetes may shorten. This saves a query per workload.
     prefixes = tuple(workload[:40] for workload in entry.names)
