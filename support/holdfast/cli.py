@@ -502,6 +502,14 @@ def _run_command(options: argparse.Namespace) -> int:
     except KeyboardInterrupt:
         print("holdfast: interrupted. You can run the same command again.", file=sys.stderr)
         return ExitCode.INTERRUPTED
+    except Exception as error:
+        from holdfast.kube.errors import ApiError, refusal_for  # too slow to import for every command
+
+        if not isinstance(error, ApiError):
+            raise
+        api_refusal = refusal_for(error)
+        print(f"holdfast: {api_refusal}", file=sys.stderr)
+        return api_refusal.exit_code
 
 
 if __name__ == "__main__":

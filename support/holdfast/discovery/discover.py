@@ -24,7 +24,7 @@ from holdfast.discovery.uses import with_uses
 from holdfast.discovery.workers import with_workers
 from holdfast.discovery.workload import DeclaredWorkload, DiscoveredComponent, program_of, workloads
 from holdfast.findings.printing import finding_report_lines
-from holdfast.kube import ApiError, Cluster, NotFound
+from holdfast.kube import Cluster, Forbidden, NotFound
 from holdfast.profiles import Profile
 
 _SECTIONS = ("workloads", *KINDS, "web")  # of a profile, in its order
@@ -221,9 +221,6 @@ def _nothing_found_error(
         if idle
         else ""
     )
-    if snapshot.silent:
-        message = f"The namespace {name} could not be read ({'; '.join(snapshot.unread)})."
-        return Refusal(message, "Try again when the API server is less busy.", ExitCode.NO_PLATFORM)
     if components or unrecognised:
         details = [f"{component.name} is {component.what}" for component in components]
         details += [f"could not read {problem}" for problem in snapshot.unread]
@@ -240,7 +237,7 @@ def _nothing_found_error(
         close = difflib.get_close_matches(name, _list_namespaces(cluster), n=1)
         remedy = f'Did you mean "{close[0]}"?' if close else "List them with `holdfast kubectl get namespaces`."
         return Refusal(f'There is no namespace "{name}" in the context {cluster.context}.', remedy, ExitCode.USAGE)
-    except ApiError:  # an account that may not read namespaces may still know its own
+    except Forbidden:  # an account that may not read namespaces may still know its own
         pass
     known = ", ".join(f"no {title}" for title in (*(kind.title for kind in KINDS.values()), "website"))
     message = f"The namespace {name} contains nothing that holdfast recognises: {known}."
@@ -259,7 +256,7 @@ def _list_namespaces(cluster: Cluster) -> Iterable[str]:
     """Return the names of all namespaces, or an empty list if they cannot be listed."""
     try:
         return [str(body["metadata"]["name"]) for body in cluster.list("namespaces")]
-    except ApiError:
+    except Forbidden:
         return []
 
 

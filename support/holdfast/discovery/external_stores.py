@@ -14,7 +14,7 @@ from holdfast.discovery.addresses import Address, addresses_in, is_other_store_p
 from holdfast.discovery.hints import hint, pattern
 from holdfast.discovery.namespace import Namespace
 from holdfast.discovery.workload import DeclaredWorkload, DiscoveredComponent
-from holdfast.kube import ApiError, Json, NotFound
+from holdfast.kube import Forbidden, Json, NotFound
 
 _SERVICE_LABEL = "kubernetes.io/service-name"
 _IN_CLUSTER = re.compile(r"\.(svc|pod)(\.|$)|(^|\.)localhost$")
@@ -182,7 +182,7 @@ def _endpoints_by_service(namespace: Namespace) -> dict[str, list[Json]]:
     """Return the EndpointSlice endpoints of each Service. The result is empty if they cannot be read."""
     endpoints: dict[str, list[Json]] = {}
     if namespace.cluster:
-        with contextlib.suppress(ApiError):
+        with contextlib.suppress(Forbidden, NotFound):
             for body in namespace.cluster.list("endpointslices", namespace.name):
                 service = (body["metadata"].get("labels") or {}).get(_SERVICE_LABEL, "")
                 endpoints.setdefault(service, []).extend(body.get("endpoints") or [])
@@ -208,7 +208,7 @@ def _is_outside(namespace: Namespace, host: str) -> bool:
     try:
         if namespace.cluster:
             namespace.cluster.get("namespaces", labels[-1])
-    except ApiError as error:
+    except (Forbidden, NotFound) as error:
         return isinstance(error, NotFound) or len(labels) == 3
     return False
 

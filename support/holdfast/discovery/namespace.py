@@ -11,8 +11,7 @@ from typing import Any, TypeVar
 from holdfast.base.limits import api_timeout_s
 from holdfast.base.waiting import Deadline
 from holdfast.discovery.hints import is_role_label
-from holdfast.kube import ApiError, Cluster, Json, NotFound, Unreachable
-from holdfast.kube.errors import Forbidden
+from holdfast.kube import ApiError, Cluster, Forbidden, Json, NotFound, Unreachable
 from holdfast.kube.kinds import kind_of
 from holdfast.kube.routes import Route, routes_in
 from holdfast.kube.snapshot import LabelIndex, SelectorIndex
@@ -43,7 +42,6 @@ class Namespace:
     controllers: Sequence[Json] = ()  # the pods in the namespace of that controller
     classes: Sequence[Json] | None = None  # the cluster's IngressClasses; None when they could not be read
     cluster: Cluster | None = None  # for the little that is read only when it is needed
-    silent: bool = False  # whether a kind is unread because the API server did not respond
 
     def all(self, kind: str) -> Sequence[Json]:
         """Return the objects of a kind, such as "pods". The result is empty if they could not be read."""
@@ -74,7 +72,7 @@ class Namespace:
         """The keys of each Secret, without their values. It is empty if Secrets cannot be listed."""
         try:
             secrets = self.cluster.list("secrets", self.name, fields="type!=helm.sh/release.v1") if self.cluster else []
-        except ApiError:
+        except (Forbidden, NotFound):
             return {}
         return {body["metadata"]["name"]: list(body.get("data") or {}) for body in secrets}
 
@@ -115,12 +113,15 @@ class Namespace:
         """Fetch the Gateway that a route refers to, or return None if it cannot be read."""
         try:
             return self.cluster.get(resource, name, namespace or self.name) if self.cluster else None
-        except ApiError:  # it often belongs to another team
+        except (Forbidden, NotFound):  # it often belongs to another team
             return None
 
 
 def read_namespace(cluster: Cluster, name: str) -> Namespace:
-    """Take a snapshot of everything that discovery needs from the namespace `name`. Failed reads are noted in it."""
+    """Take a snapshot of everything that discovery needs from the namespace `name`.
+
+    Kinds that the account may not list are noted in it. Any other ApiError is raised.
+    """
     custom: dict[str, str] = {}  # custom resource -> the label on its pods
     for store in KINDS.values():
         custom.update(store.resources())
@@ -129,6 +130,7 @@ def read_namespace(cluster: Cluster, name: str) -> Namespace:
     requests[_INGRESS_PODS] = partial(cluster.list, "pods", Web.model_fields["entrance"].default)
     requests[_CLASSES] = partial(cluster.list, _CLASSES)
     responses = call_concurrently(requests)
+    raise_failed_reads(responses)
     objects = {kind: response for kind, response in responses.items() if not isinstance(response, ApiError)}
     controllers, classes = objects.pop(_INGRESS_PODS, ()), objects.pop(_CLASSES, None)
     labels: set[str] = set()
@@ -144,7 +146,6 @@ def read_namespace(cluster: Cluster, name: str) -> Namespace:
         if kind in _ROUTES and not cluster.serves(kind_of(kind).api):
             continue
         unread.append(f"{kind}: {response.reason}")
-    timed_out = any(isinstance(responses[kind], Unreachable) for kind in (*_KINDS, *_ROUTES))
     return Namespace(
         name,
         objects,
@@ -153,7 +154,6 @@ def read_namespace(cluster: Cluster, name: str) -> Namespace:
         controllers=controllers,
         classes=classes,
         cluster=cluster,
-        silent=timed_out,
     )
 
 
@@ -168,13 +168,18 @@ def read_stores(cluster: Cluster, name: str, keys: Iterable[str] = KINDS) -> Nam
     responses = call_concurrently(
         {kind: partial(list_objects, cluster, kind, name) for kind in kinds}, 2 * api_timeout_s()
     )
-    for response in responses.values():
-        if isinstance(response, ApiError) and not isinstance(response, Forbidden | NotFound):
-            raise response
+    raise_failed_reads(responses)
     unread = [f"{kind}: {response.reason}" for kind, response in responses.items() if isinstance(response, Forbidden)]
     return Namespace(
         name, {kind: response for kind, response in responses.items() if not isinstance(response, ApiError)}, unread
     )
+
+
+def raise_failed_reads(responses: Mapping[str, object]) -> None:
+    """Raise the first ApiError that means neither "not allowed" nor "not installed"."""
+    for response in responses.values():
+        if isinstance(response, ApiError) and not isinstance(response, Forbidden | NotFound):
+            raise response
 
 
 def list_objects(cluster: Cluster, kind: str, namespace: str) -> list[Json]:

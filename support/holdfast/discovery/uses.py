@@ -10,7 +10,7 @@ from functools import cache
 from holdfast.discovery.hints import pattern
 from holdfast.discovery.sources import Sources
 from holdfast.discovery.workload import DeclaredWorkload, DiscoveredComponent
-from holdfast.kube import ApiError, Cluster
+from holdfast.kube import Cluster, Forbidden, NotFound
 
 # A possible host name. The groups are its first label, the rest of its domain, and the start of a port.
 # The lookahead rules out URL schemes, user names, and the keys of settings.
@@ -135,7 +135,7 @@ def _is_namespace(cluster: Cluster | None, name: str) -> bool:
     """Return whether this namespace is known to exist, so that `orders.data` means a Service and not a domain."""
     try:
         return bool(cluster and cluster.get("namespaces", name))
-    except ApiError:
+    except (Forbidden, NotFound):
         return False
 
 

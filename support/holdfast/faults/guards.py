@@ -15,7 +15,7 @@ from holdfast.faults.lease import janitor_of
 from holdfast.faults.opt_ins import why_not_allowed
 from holdfast.kube import Json
 from holdfast.kube.client import Cluster
-from holdfast.kube.errors import ApiError, NotFound
+from holdfast.kube.errors import ApiError, NotFound, refusal_for
 from holdfast.kube.rbac import Permission, find_missing_permissions
 from holdfast.kube.workloads import (
     PodOwners,
@@ -98,11 +98,9 @@ class Guards:
         try:
             self._run_checks(namespace, permissions, alongside, reach or BlastRadius())
         except ApiError as error:
-            raise Refusal(
-                f"The safety checks could not be completed ({error}).",
-                "Grant the account this RBAC permission, or wait until the API server responds.",
-                ExitCode.MISSING_RIGHT if error.status in (401, 403) else ExitCode.UNSAFE_TARGET,
-            ) from error
+            cause = refusal_for(error)
+            code = cause.exit_code if cause.exit_code == ExitCode.MISSING_RIGHT else ExitCode.UNSAFE_TARGET
+            raise Refusal(f"The safety checks could not be completed ({error}).", cause.remedy, code) from error
 
     def check_cluster_and_namespace(self, namespace: str) -> None:
         """Raise Refusal unless faults may be injected and recorded in this cluster and namespace.

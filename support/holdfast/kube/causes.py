@@ -12,7 +12,7 @@ import urllib3
 from socks import ProxyError as SocksError
 
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.kube.errors import ApiError
+from holdfast.kube.errors import ApiError, Forbidden
 
 E = TypeVar("E", bound=BaseException)
 
@@ -60,7 +60,7 @@ def _explain_error_status(error: ApiError, server: str, context: str, remedy: st
     if error.status == 401:
         message = f'The cluster at {server} does not accept the credentials of the context "{context}".'
         return Refusal(message, remedy, ExitCode.MISSING_RIGHT)
-    if error.status == 403:
+    if isinstance(error, Forbidden):
         message = f'The context "{context}" has no credentials for the cluster at {server}.'
         return Refusal(message, remedy, ExitCode.MISSING_RIGHT)
     if error.status == 429:

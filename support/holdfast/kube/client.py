@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any, Literal, Protocol
 from holdfast.base.limits import Limits, api_timeout_s, scale_timeout
 from holdfast.kube import forwarding
 from holdfast.kube.clock import precise_timestamp
-from holdfast.kube.errors import ApiError, Forbidden, NotFound
+from holdfast.kube.errors import ApiError, Forbidden, NotFound, NotKubernetes
 from holdfast.kube.execution import ExecResult, ExecSession, execute
 from holdfast.kube.kinds import Json, kind_of, kind_of_object
 
@@ -320,7 +320,13 @@ class Cluster:
         content: str = "application/json",
     ) -> Json:
         """Send an API request with the default timeout, and return the parsed JSON response."""
-        response: Json = json.loads(self._transport.send(method, path, query or {}, body, content, api_timeout_s()))
+        data = self._transport.send(method, path, query or {}, body, content, api_timeout_s())
+        try:
+            response: Json = json.loads(data)
+        except ValueError as error:
+            raise NotKubernetes(
+                200, "not a Kubernetes response", f"the answer to {method} {path} is no JSON"
+            ) from error
         return response
 
     def _record(self, verb: str, kind: str, name: str, namespace: str | None, subresource: str = "") -> None:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 
-from holdfast.kube import ApiError, Cluster
+from holdfast.kube import Cluster, Forbidden
 
 _SYSTEM_NAMESPACE = "kube-system"
 # Kubernetes' defaults.
@@ -49,7 +49,7 @@ def _read_arguments(cluster: Cluster, labels: str) -> list[str]:
     """Return the command and args of the matching control plane pods, or [] if hidden, as on managed clusters."""
     try:
         pods = cluster.list("pods", _SYSTEM_NAMESPACE, labels)
-    except ApiError:
+    except Forbidden:
         return []
     arguments: list[str] = []
     for pod in pods:

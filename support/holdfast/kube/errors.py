@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
+from contextlib import contextmanager
 
+from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.waiting import ClusterConnectionError
 
 
@@ -35,6 +37,10 @@ class Unreachable(ApiError, ClusterConnectionError):
     """The connection failed or timed out, so `status` is 0. The call may or may not have taken effect."""
 
 
+class NotKubernetes(ApiError, ClusterConnectionError):
+    """Something on the way to the API server answered in its place, such as a proxy with an HTML page."""
+
+
 class Overloaded(ApiError, ClusterConnectionError):
     """The API server throttled the call (429) or timed out while handling it (504)."""
 
@@ -49,3 +55,27 @@ def error_for(status: int, reason: str, message: str, causes: Mapping[str, str] 
 
 class TruncatedResponse(Unreachable):
     """The connection closed before the response body was complete."""
+
+
+def refusal_for(error: ApiError) -> Refusal:
+    """Return the error that ends a command after a failed API call. Only 401 and 403 are a matter of permissions."""
+    cause = " ".join(str(error).split()).rstrip(".")
+    if isinstance(error, NotKubernetes):
+        remedy = "Check the proxy or gateway in front of it, and HTTPS_PROXY."
+        return Refusal(f"The Kubernetes API server was not reached: {cause}.", remedy, ExitCode.NO_PLATFORM)
+    if error.status in (401, 403):
+        remedy = "Use an account with that permission; `holdfast rights` prints a role that has it."
+        if error.status == 401:
+            remedy = "Sign in to the cluster again."
+        return Refusal(f"The Kubernetes API server refused a call: {cause}.", remedy, ExitCode.MISSING_RIGHT)
+    remedy = "Check the cluster's control plane and the connection to it, then run the command again."
+    return Refusal(f"A call to the Kubernetes API server failed: {cause}.", remedy, ExitCode.NO_PLATFORM)
+
+
+@contextmanager
+def api_errors_as_refusals() -> Iterator[None]:
+    """Turn an ApiError that nothing in the block has handled into a Refusal."""
+    try:
+        yield
+    except ApiError as error:
+        raise refusal_for(error) from error

@@ -5,7 +5,7 @@ import re
 import ssl
 
 from holdfast.kube.client import Cluster
-from holdfast.kube.errors import ApiError, NotFound
+from holdfast.kube.errors import Forbidden, NotFound
 from holdfast.kube.kinds import Json
 
 
@@ -23,10 +23,10 @@ def uid_of(cluster: Cluster, kind: str, name: str, namespace: str) -> str:
 
 
 def try_list(cluster: Cluster, kind: str, namespace: str | None = None) -> list[Json] | None:
-    """List objects, or return None if RBAC forbids that or the call fails."""
+    """List objects, or return None if RBAC forbids that or the kind is not installed. Raises ApiError."""
     try:
         return cluster.list(kind, namespace)
-    except ApiError:
+    except (Forbidden, NotFound):
         return None
 
 

@@ -23,7 +23,7 @@ from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, timed_api_call
 from holdfast.kube.authentication import Credential, CredentialProvider
 from holdfast.kube.causes import exception_chain
 from holdfast.kube.connections import ApiClient, ApiClients, open_socket
-from holdfast.kube.errors import ApiError, TruncatedResponse, Unreachable, error_for
+from holdfast.kube.errors import ApiError, NotKubernetes, TruncatedResponse, Unreachable, error_for
 from holdfast.kube.kinds import Json
 from holdfast.kube.kubeconfig import KubeContext
 from holdfast.kube.streams import Stream
@@ -33,6 +33,9 @@ Query = Sequence[tuple[str, Any]]
 
 _MIN_TIMEOUT_S = 0.01  # used once the deadline has passed, because 0 would mean "no timeout"
 _MIN_RETRY_DELAY_S = 1.0  # after a 429 without Retry-After; the API server never asks for less
+_SERVER_ERROR_PAUSES_S = (0.2, 0.6, 1.2)  # together longer than an etcd election, which takes about a second
+_SERVER_ERRORS = (500, 502, 503, 504)
+_ETCD_ELECTION = "etcdserver: leader changed"  # etcd gives this answer only to reads, so nothing has been written
 _NETWORK_ERRORS = (urllib3.exceptions.HTTPError, OSError, websocket.WebSocketException)
 _CLOSED_ERRORS = (ConnectionResetError, ConnectionAbortedError, BrokenPipeError, ssl.SSLEOFError)
 
@@ -60,12 +63,16 @@ class ApiTransport:
                 raise _parse_error_response(response.status, data, response.headers.get("Retry-After"))
             return data
 
-        retry_if_closed = method == "GET" or path.endswith("/selfsubjectaccessreviews")
+        is_read = method == "GET" or path.endswith("/selfsubjectaccessreviews")
         # An eviction's 429 may come from a PodDisruptionBudget, which the caller must see.
         retry_if_throttled = not (method == "POST" and path.endswith("/eviction"))
         with timed_api_call():
             return self._call_with_retries(
-                attempt, within, retry_if_closed=retry_if_closed, retry_if_throttled=retry_if_throttled
+                attempt,
+                within,
+                retry_if_closed=is_read,
+                retry_if_throttled=retry_if_throttled,
+                retry_server_errors=is_read and not path.endswith("/log"),  # a log's 500 is about the pod's node
             )
 
     def send_raw(self, method: str, path: str, body: bytes | None, within: float, **headers: str) -> tuple[int, bytes]:
@@ -117,18 +124,21 @@ class ApiTransport:
         *,
         retry_if_closed: bool,
         retry_if_throttled: bool,
+        retry_server_errors: bool = False,
         proxied: bool = False,
     ) -> T:
         """Call `attempt` with a timeout of `within` seconds, and retry only requests that had no effect.
 
         It retries once after a 401 if there is a newer credential, after each 429 while time remains
         (`retry_if_throttled`), and once after a closed connection (`retry_if_closed`, which is only safe for reads).
-        A truncated response counts as a closed connection, unless the request was `proxied` to a pod.
+        A truncated response counts as a closed connection, unless the request was `proxied` to a pod. It retries a few
+        times after a 5xx (`retry_server_errors`, also only for reads), and any request that met an etcd election.
 
         The timeout is extended by the network latency, and by the time that a credential plugin takes.
         """
         credential, renewed = self._credential(), False
         deadline = Deadline(within + self.travel_s)
+        server_error_pauses = list(_SERVER_ERROR_PAUSES_S)
         while True:
             client = self._clients.for_credential(credential)
             try:
@@ -138,10 +148,13 @@ class ApiTransport:
                 closed = _was_closed(error)
                 if isinstance(error, TruncatedResponse):
                     closed = not proxied
+                transient = error.status in _SERVER_ERRORS and (retry_server_errors or error.message == _ETCD_ELECTION)
                 if error.status == 401 and not renewed and (newer := self._credential(credential)) != credential:
                     credential, renewed, deadline = newer, True, Deadline(remaining)
                 elif error.status == 429 and retry_if_throttled and pause < remaining:
                     SYSTEM_CLOCK.sleep(pause)
+                elif transient and server_error_pauses and server_error_pauses[0] < remaining:
+                    SYSTEM_CLOCK.sleep(server_error_pauses.pop(0))
                 elif closed and retry_if_closed and remaining:
                     retry_if_closed = False
                     client.pools.clear()  # the other idle connections lead to the same server that has gone
@@ -223,6 +236,8 @@ def _is_status_object(data: bytes) -> bool:
 
 def _parse_error_response(status: int, data: bytes, retry_after: str | None = None) -> ApiError:
     """Return the ApiError for an error response, whether or not its body is a Kubernetes Status object."""
+    if status not in (401, 429) and data.lstrip().startswith(b"<"):  # its 403 or 404 says nothing about the cluster
+        return NotKubernetes(status, "not a Kubernetes response", "an HTML page")
     try:
         body: Json = json.loads(data)
         details = body.get("details")

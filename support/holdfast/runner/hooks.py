@@ -8,6 +8,7 @@ from typing import Any
 
 from holdfast.base.errors import Refusal
 from holdfast.checks import maintenance
+from holdfast.kube.errors import api_errors_as_refusals
 from holdfast.runner import (
     advising,
     context_state,
@@ -51,7 +52,8 @@ def before_all(context: Any) -> None:
     """Create a `Suite` for each profile. If the run cannot start, print the reason and exit with its code."""
     try:
         require_holdfast_runner(context._runner, Path(context.config.base_dir))
-        context_state.store(context, "suites", lifecycle.start_run(context._runner.features, context.config))
+        with api_errors_as_refusals():
+            context_state.store(context, "suites", lifecycle.start_run(context._runner.features, context.config))
     except Refusal as refusal:
         lifecycle.exit_with_refusal(refusal)
 

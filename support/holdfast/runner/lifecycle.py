@@ -29,7 +29,7 @@ from holdfast.clusters.choice import ClusterChoice
 from holdfast.clusters.existing import EXISTING
 from holdfast.faults.stop import StopMonitor
 from holdfast.findings.commands import holdfast_test
-from holdfast.kube import ApiError, Cluster, NotFound
+from holdfast.kube import ApiError, Cluster, Forbidden, NotFound
 from holdfast.observer import leftovers, presence
 from holdfast.observer.observer import Observer
 from holdfast.profiles import Profile
@@ -426,7 +426,7 @@ def _require_testable(cluster: Cluster, profile: Profile, platform: ClusterProvi
         command = "" if platform.name == EXISTING else lab.installed().up_command(namespace)
         remedy = f"Run `{command}`." if command else general_remedy
         raise Refusal(problem, remedy, ExitCode.NO_PLATFORM) from error
-    except ApiError as error:
+    except Forbidden as error:
         problem = f'The context "{cluster.context}" may not read the namespace "{namespace}" ({error.reason}).'
         raise Refusal(problem, "Use an account with that permission.", ExitCode.MISSING_RIGHT) from error
 

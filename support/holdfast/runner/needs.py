@@ -9,7 +9,6 @@ from typing import Any, TypeVar, cast
 from behave.model_type import Status
 
 from holdfast.base.errors import Skipped
-from holdfast.base.waiting import is_cluster_connection_error
 from holdfast.checks.failure_domains import why_no_zones
 from holdfast.clusters import lab
 from holdfast.clusters.base import ClusterProvider
@@ -19,7 +18,7 @@ from holdfast.faults import volumes
 from holdfast.faults.drain import why_no_drain
 from holdfast.faults.node_agent.fault import why_no_agent
 from holdfast.faults.processes import ContainerRef, why_cannot_freeze
-from holdfast.kube import ApiError, Cluster, Json
+from holdfast.kube import Cluster, Forbidden, Json, NotFound
 from holdfast.kube.rollouts import why_cannot_roll_out
 from holdfast.kube.workloads import has_blocking_taint, is_ready, is_schedulable, list_owned_pods
 from holdfast.profiles import Profile
@@ -165,9 +164,7 @@ class NeedsChecker:
         """
         try:
             self._cluster.get("apiservices", "v1beta1.metrics.k8s.io")
-        except ApiError as error:
-            if is_cluster_connection_error(error):
-                raise
+        except (Forbidden, NotFound):
             return hooks_for(self._platform).why_no_metrics()
         return ""
 

@@ -27,6 +27,7 @@ from holdfast.base.stops import StopMarker
 from holdfast.base.terminal import HEARTBEAT
 from holdfast.clusters import choice
 from holdfast.failover.external import opt_in
+from holdfast.kube.errors import api_errors_as_refusals
 from holdfast.profiles import GENERAL_FOLDERS, load_profile, profile_names
 from holdfast.profiles.systems import SYSTEMS
 from holdfast.report import junit, result_files
@@ -91,7 +92,7 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
         terminate_with_parent()
         self._write_placeholder_junit("The run ended before its results were written.\nThe console says why.")
         try:
-            with self._loading:
+            with self._loading, api_errors_as_refusals():
                 self._loading.enter_context(gc_paused())
                 failed = self._run_on_console() if self.has_console else bool(super().run())
             results = results_dir()

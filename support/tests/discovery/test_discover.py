@@ -16,7 +16,7 @@ from holdfast.base.errors import ExitCode, Refusal
 from holdfast.clusters import choice
 from holdfast.discovery.discover import Discovery, discover, save
 from holdfast.discovery.namespace import call_concurrently
-from holdfast.kube import Forbidden, Unreachable
+from holdfast.kube import ApiError, Forbidden, Unreachable
 from holdfast.profiles import Profile, load_profile
 from support.tests.discovery import arrangements as made
 from support.tests.discovery.arrangements import NS
@@ -262,18 +262,24 @@ def test_forbidden_kinds_are_reported() -> None:
     assert refused.value.exit_code == ExitCode.MISSING_RIGHT
 
 
-@pytest.mark.parametrize(
-    ("error", "code"),
-    [(Unreachable(0, "no answer", ""), ExitCode.NO_PLATFORM), (Forbidden(403, "No", ""), ExitCode.UNKNOWN_SYSTEM)],
-)
-def test_a_list_that_is_missing_is_named_as_the_cause(error: Unreachable | Forbidden, code: ExitCode) -> None:
-    api = made.website()
+def test_a_list_that_is_forbidden_is_named_as_the_cause() -> None:
+    api, error = made.website(), Forbidden(403, "No", "")
     api.failing = {"/poddisruptionbudgets": error}
     assert [risk for component in seen(api).components for risk in component.risks] == []
     api.failing = {"/services": error}
     with pytest.raises(Refusal, match=f"services: {error.reason}") as refused:
         seen(api)
-    assert refused.value.exit_code == code
+    assert refused.value.exit_code == ExitCode.UNKNOWN_SYSTEM
+
+
+@pytest.mark.parametrize("kind", ["deployments", "ingresses", "poddisruptionbudgets"])
+@pytest.mark.parametrize("error", [Unreachable(0, "no answer", ""), ApiError(500, "InternalError", "etcd is down")])
+def test_no_profile_is_drafted_from_a_namespace_that_was_read_in_part(kind: str, error: ApiError) -> None:
+    api = made.website()
+    api.failing = {f"/{kind}": error}
+    with pytest.raises(ApiError) as raised:
+        seen(api)
+    assert raised.value is error
 
 
 def test_slow_requests_are_abandoned_at_the_timeout() -> None:

@@ -8,12 +8,12 @@ from unittest.mock import MagicMock
 
 import pytest
 
-from holdfast.base.errors import Refusal
+from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.stops import StopMarker, TrippedCondition
 from holdfast.base.waiting import is_cluster_connection_error
 from holdfast.faults.stop import StopMonitor, Stopped
 from holdfast.kube import ApiError, Cluster, Unreachable, connecting, transport
-from holdfast.kube.errors import TruncatedResponse
+from holdfast.kube.errors import NotKubernetes, TruncatedResponse, refusal_for
 from support.tests.fakes.small_api import small_api
 
 CALLS = {
@@ -122,6 +122,42 @@ def test_a_write_that_may_have_been_applied_is_not_repeated(api, cluster, call, 
     assert len(api.seen) == 1
 
 
+@pytest.mark.parametrize("status", [500, 502, 503, 504])
+@pytest.mark.parametrize("call", ["get", "review"])
+def test_a_read_is_repeated_three_times_after_a_server_error(api, cluster, pauses, call, status):
+    api.handler_overrides += [answering(status)] * 3
+    CALLS[call](cluster)
+    assert (len(api.seen), sum(pauses)) == (4, 2)
+    api.handler_overrides += [answering(status)] * 4
+    with pytest.raises(ApiError, match=str(status)):
+        CALLS[call](cluster)
+
+
+@pytest.mark.parametrize("call", ["create", "evict", "logs"])
+def test_other_calls_are_repeated_only_after_an_etcd_election(api, cluster, pauses, call):
+    def failing(message):
+        return lambda handler: handler._answer(500, {"kind": "Status", "message": message})
+
+    def succeeding(handler):
+        handler._answer(200, {})
+
+    api.handler_overrides += [failing("etcdserver: leader changed"), succeeding]
+    CALLS[call](cluster)
+    api.handler_overrides += [failing("etcdserver: request timed out")]  # such a write may have been applied
+    with pytest.raises(ApiError, match="timed out"):
+        CALLS[call](cluster)
+    assert len(api.seen) == 3
+
+
+@pytest.mark.parametrize("status", [200, 403, 404])
+def test_a_proxys_html_page_is_neither_a_missing_permission_nor_a_missing_object(api, cluster, status):
+    page = f"HTTP/1.1 {status} Hello\r\nContent-Length: 6\r\n\r\n<html>".encode()
+    api.handler_overrides += [lambda handler: handler.wfile.write(page)]
+    with pytest.raises(NotKubernetes) as raised:
+        CALLS["get"](cluster)
+    assert refusal_for(raised.value).exit_code == ExitCode.NO_PLATFORM
+
+
 def test_a_truncated_response_from_a_pod_raises_an_error(api, cluster):
     api.handler_overrides += [cutting]
     with pytest.raises(TruncatedResponse):
@@ -152,8 +188,8 @@ def test_the_package_is_not_imported_before_a_cluster_is_needed():
 
 
 @pytest.mark.parametrize("body", ["no way", ["no way"], {"details": {"causes": ["no way"]}}])
-def test_a_gateways_own_json_is_an_api_error(api, cluster, body):
-    api.handler_overrides += [lambda handler: handler._answer(502, body)]
+def test_a_gateways_own_json_is_an_api_error(api, cluster, pauses, body):
+    api.handler_overrides += [lambda handler: handler._answer(502, body)] * 4
     with pytest.raises(ApiError, match=r"\(502\): .*no way"):
         CALLS["get"](cluster)
 

@@ -272,7 +272,7 @@ def try_to_create_pod(world: World, demand: str) -> AdmissionAttempt:
     try:
         created = system.cluster.create("pods", body, system.namespace)
     except ApiError as error:
-        if is_cluster_connection_error(error):
+        if is_cluster_connection_error(error) or error.status >= 500:
             raise Unknown(f"the ResourceQuota could not be tested: {error}") from error
         if policy_denial := denial_message(error, sizes=False):  # that says nothing about the quota
             raise not_admitted("a pod that tries the quota", policy_denial) from error

@@ -5,7 +5,7 @@ from __future__ import annotations
 from urllib.parse import urlsplit
 
 from holdfast.base.hosts import is_ip_address
-from holdfast.kube import ApiError, Json
+from holdfast.kube import Forbidden, Json, NotFound
 from holdfast.kube.balancers import bypass_phrase, describe_balancer, describe_bypassed_balancer
 from holdfast.kube.lookups import try_list
 from holdfast.kube.routes import Route, routes_for_host, routes_in
@@ -50,7 +50,7 @@ def _read_routes(system: Installation) -> list[Route]:
     def gateway(namespace: str, name: str, resource: str) -> Json | None:
         try:
             return system.cluster.get(resource, name, namespace or system.namespace)
-        except ApiError:  # it often belongs to another team
+        except (Forbidden, NotFound):  # it often belongs to another team
             return None
 
     return routes_in({kind: _list_if_allowed(system, kind) for kind in _ROUTE_KINDS}, gateway)

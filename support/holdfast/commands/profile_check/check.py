@@ -18,14 +18,14 @@ from holdfast.clusters.base import ClusterProvider
 from holdfast.commands.profile_check import skips
 from holdfast.commands.profile_check.endpoints import find_endpoint_problems
 from holdfast.commands.profile_check.skips import Skip, why_skipped
-from holdfast.discovery.namespace import Namespace, call_concurrently, list_objects, read_namespace
+from holdfast.discovery.namespace import Namespace, call_concurrently, list_objects, raise_failed_reads, read_namespace
 from holdfast.discovery.profile_findings import findings_by_entry
 from holdfast.faults.copies.refusals import restore_namespace_problems
 from holdfast.faults.crashes.ephemeral import ephemeral_container_permission
 from holdfast.findings.finding import Finding
 from holdfast.findings.printing import finding_report_lines
-from holdfast.kube import ApiError, Cluster, NotFound, Unreachable, policies
-from holdfast.kube.errors import Forbidden
+from holdfast.kube import ApiError, Cluster, NotFound, policies
+from holdfast.kube.errors import Forbidden, refusal_for
 from holdfast.kube.rbac import find_missing_permissions
 from holdfast.kube.snapshot import Snapshot
 from holdfast.kube.workloads import is_finished, names_of_owners
@@ -152,8 +152,7 @@ def check(cluster: Cluster, platform: ClusterProvider, name: str, profile: Profi
     compare = partial(_compare_with_cluster, cluster, platform, name, profile)
     checked = call_concurrently({"": compare}, _CHECK_TIMEOUT_S)[""]
     if isinstance(checked, ApiError):
-        code = ExitCode.MISSING_RIGHT if checked.status in (401, 403) else ExitCode.NO_PLATFORM
-        raise Refusal(f"Could not read the profile's workloads from the cluster ({checked}).", "", code)
+        raise refusal_for(checked) from checked
     return checked
 
 
@@ -164,9 +163,7 @@ def _compare_with_cluster(live: Cluster, platform: ClusterProvider, name: str, p
     responses = call_concurrently(
         {kind: partial(list_objects, live, kind, namespace) for kind in _SNAPSHOT_KINDS}, _LIST_TIMEOUT_S
     )
-    for response in responses.values():
-        if isinstance(response, Unreachable):
-            raise response
+    raise_failed_reads(responses)
     objects = {kind: response for kind, response in responses.items() if not isinstance(response, ApiError)}
     cluster = Snapshot(live, namespace, objects)
     profile = complete_from_cluster(profile, cluster)

@@ -65,6 +65,8 @@ def _read_spec(cluster: Cluster | None, namespace: str, owner: Json, default_api
     kind = f"{owner.get('apiVersion', default_api_version)}/{owner['kind'].lower()}s"
     try:
         spec: Json | None = cluster.get(kind, owner["name"], namespace).get("spec")
-    except ApiError:
+    except ApiError as error:
+        if error.status not in (403, 404):
+            raise
         return None
     return spec

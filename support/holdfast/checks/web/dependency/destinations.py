@@ -13,7 +13,7 @@ from holdfast.base.english import the
 from holdfast.base.errors import Unknown
 from holdfast.faults.node_agent.dependency import Destination
 from holdfast.faults.node_agent.effects import addresses_of
-from holdfast.kube import ApiError, Cluster, Json, NotFound
+from holdfast.kube import Cluster, Forbidden, Json, NotFound
 from holdfast.profiles.addresses import parse_address
 from holdfast.scenario.platform.workloads import InstallationView
 
@@ -38,7 +38,7 @@ def destination_of(system: InstallationView, name: str) -> Destination:
                     backends |= _backends(_list_slices(system.cluster, namespace), service, port)
         except NotFound:
             pass  # an outside host such as example.org
-        except ApiError:  # under kube-proxy, the address from DNS is enough
+        except Forbidden:  # under kube-proxy, the address from DNS is enough
             remedy = (
                 "If it is a Service, and a mesh or Cilium's socket load balancer chooses its pod, "
                 f"let this account get services and list endpointslices in the namespace {namespace}."

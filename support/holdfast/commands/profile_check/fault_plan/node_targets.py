@@ -11,7 +11,7 @@ from holdfast.commands.profile_check.fault_plan import neighbours
 from holdfast.commands.profile_check.fault_plan.targets import Targets, alternatives_suffix
 from holdfast.faults import means
 from holdfast.faults.drain import pods_to_evict, why_no_drain
-from holdfast.kube import ApiError, Json
+from holdfast.kube import Forbidden, Json
 from holdfast.kube.references import resolve
 from holdfast.kube.workloads import is_finished
 from holdfast.observer.placement import CONTROL_PLANE
@@ -78,7 +78,7 @@ class NodeTargets:
                 profile_pods = [pod.name_from(namespace) for pod in disturbances.system_pods_on(self._world, [node])]
                 if primaries := neighbours.foreign_primaries(cluster, node, namespace, profile_pods):
                     lines.append(f"other teams' primaries on {node}: {self._targets.join_for_list(primaries)}")
-        except ApiError:
+        except Forbidden:
             return [*lines, "other teams' primaries: unknown, because this account may not list their pods"]
         rest = len(nodes) - len(checked_nodes)
         return [*lines, f"{rest} more nodes were not checked (use --full)"] if rest else lines
@@ -133,7 +133,7 @@ class NodeTargets:
         try:
             for node in nodes:
                 affected.extend(body["metadata"] for body in self._list_affected_pods(scope, node, profile_pods))
-        except ApiError:
+        except Forbidden:
             known_pods = self._targets.join_for_list(profile_pods) or "none of the profile"
             return f"{known_pods}; this account may not list the others"
         identities = {(metadata.get("namespace", namespace), metadata["name"]) for metadata in affected}
