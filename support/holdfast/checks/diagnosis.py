@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import functools
 import math
 import re
 from collections.abc import Callable, Iterator, Mapping, Sequence
@@ -24,7 +25,7 @@ from holdfast.kube.workloads import failed_probes
 from holdfast.observer.install import NotInstalled
 from holdfast.observer.observer import ObserverError
 from holdfast.profiles.stores import DATABASE
-from holdfast.report.redaction import redact
+from holdfast.report.stored_secrets import log_masker
 from holdfast.scenario.guards.safety import MEMBER_QUERY_TIMEOUT_S
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.services import endpoints_without_listener
@@ -105,8 +106,9 @@ def known_causes(system: Installation) -> list[str]:
 
 
 def logged_errors(system: Installation) -> list[str]:
-    """Return the last error in each workload's recent logs, with secrets redacted."""
+    """Return the last error in each workload's recent logs, masked. Return none if Secrets cannot be read."""
     last_errors = {}
+    masker_for = functools.cache(functools.partial(log_masker, system.cluster))
     for name, entry in system.profile.entries.items():
         with contextlib.suppress(ApiError):
             for pod in system.parts.ready_pods(name):
@@ -117,8 +119,10 @@ def logged_errors(system: Installation) -> list[str]:
                     since_s=_RECENT_LOGS_S,
                     tail=_LOG_TAIL_LINES,
                 )
-                if errors := _find_errors(redact(log)):
-                    last_errors[name] = f"{the(name)} has logged {errors[-1][:_MAX_ERROR_LENGTH]}"
+                if _find_errors(log):
+                    masked_log = masker_for(system.profile.namespace_of(name)).mask(log)
+                    for error in _find_errors(masked_log)[-1:]:
+                        last_errors[name] = f"{the(name)} has logged {error[:_MAX_ERROR_LENGTH]}"
     return list(last_errors.values())
 
 

@@ -8,12 +8,13 @@ from __future__ import annotations
 
 import time
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import UTC, datetime
 
 from holdfast.kube import ApiError, Cluster, Json, NotFound
 from holdfast.report.attach import Attachment, table_attachment
 from holdfast.report.redaction import redact
+from holdfast.report.stored_secrets import OutputMasker, log_masker
 
 _MAX_LOG_LINES = 300  # per container; a Patroni failover writes about 100
 _MAX_LOG_BYTES = 40_000  # for containers that write long lines
@@ -46,11 +47,20 @@ def collect_diagnostics(
 
     Events and logs cover the last `since_s` seconds. No further log is requested after `within` seconds, but a request
     in progress may run until its own timeout. Unhealthy containers come first, so that the limits cut off the others.
+
+    If the namespace's Secrets cannot be read, they cannot be masked, so nothing that a container has printed is shown.
     """
     deadline = clock() + within
-    attachments = [_collect_events(cluster, namespace, since_s), _collect_nodes(cluster)]
+    events, nodes = _collect_events(cluster, namespace, since_s), _collect_nodes(cluster)
     pods, error_attachment = _list_pods(cluster, namespace, selectors)
-    attachments.append(error_attachment or _pod_table(pods))
+    try:
+        masker = log_masker(cluster, namespace)
+    except ApiError as error:
+        reason = f"The logs may contain Secrets, which could not be read in order to mask them: {error}"
+        pod_table = error_attachment or _pod_table(pods, lambda _: "")
+        return _redacted([events, nodes, pod_table, Attachment("logs left out", reason)])
+    events = replace(events, body=masker.mask(events.body))  # that of a failed probe quotes its output
+    attachments = [events, nodes, error_attachment or _pod_table(pods, masker.mask)]
     left_out: list[str] = []
     size = 0
     for container in _containers_unhealthy_first(pods):
@@ -59,7 +69,7 @@ def collect_diagnostics(
             if clock() >= deadline or size >= _MAX_TOTAL_LOG_BYTES:
                 left_out.append(container.label)
                 continue
-            log = _collect_log(cluster, namespace, container, previous, since_s)
+            log = _collect_log(cluster, namespace, container, previous, since_s, masker)
             if log is not None:
                 attachments.append(log)
                 size += len(log.body)
@@ -67,7 +77,11 @@ def collect_diagnostics(
         heading = f"Logs left out, because collection stops after {within:g} s or {_MAX_TOTAL_LOG_BYTES // 1000} kB:"
         lines = [heading, *dict.fromkeys(left_out)]
         attachments.append(Attachment("logs left out", "\n".join(lines)))
-    return [Attachment(attachment.name, redact(attachment.body), attachment.kind) for attachment in attachments]
+    return _redacted(attachments)
+
+
+def _redacted(attachments: Iterable[Attachment]) -> list[Attachment]:
+    return [replace(attachment, body=redact(attachment.body)) for attachment in attachments]
 
 
 def _collect_events(cluster: Cluster, namespace: str, since_s: int) -> Attachment:
@@ -141,15 +155,19 @@ def _list_pods(cluster: Cluster, namespace: str, selectors: Sequence[str]) -> tu
     return [pods[name] for name in sorted(pods)], None
 
 
-def _pod_table(pods: Iterable[Json]) -> Attachment:
-    """Return an attachment that lists each pod's node, readiness, restarts and state."""
+def _pod_table(pods: Iterable[Json], mask: Callable[[str], str]) -> Attachment:
+    """Return an attachment that lists each pod's node, readiness, restarts and state.
+
+    `mask` is applied to the containers' termination messages, which may be the ends of their logs.
+    """
     rows = []
     for pod in pods:
         statuses = _container_statuses(pod)
         restarts = sum(int(status.get("restartCount", 0)) for status in statuses)
         ready = sum(bool(status.get("ready")) for status in statuses)
         node = pod.get("spec", {}).get("nodeName", "none")
-        rows.append((pod["metadata"]["name"], node, f"{ready} of {len(statuses)}", restarts, _describe_pod_state(pod)))
+        state = _describe_pod_state(pod, mask)
+        rows.append((pod["metadata"]["name"], node, f"{ready} of {len(statuses)}", restarts, state))
     return table_attachment("pods", ("Pod", "Node", "Ready", "Restarts", "State"), rows)
 
 
@@ -158,7 +176,7 @@ def _container_statuses(pod: Json) -> list[Json]:
     return statuses
 
 
-def _describe_pod_state(pod: Json) -> str:
+def _describe_pod_state(pod: Json, mask: Callable[[str], str]) -> str:
     """Return a pod's phase, and the reason for each container that is waiting or has terminated abnormally."""
     status = pod.get("status", {})
     parts = [str(status.get("phase", "unknown"))]
@@ -170,7 +188,8 @@ def _describe_pod_state(pod: Json) -> str:
             for kind in ("waiting", "terminated"):
                 if kind in state and state[kind].get("reason") != "Completed":
                     tense = "" if state is container.get("state") else "was "
-                    parts.append(_describe_container_state(container["name"], state[kind], tense))
+                    masked = {**state[kind], "message": mask(state[kind].get("message", ""))}
+                    parts.append(_describe_container_state(container["name"], masked, tense))
     return "; ".join(parts)
 
 
@@ -195,7 +214,7 @@ def _containers_unhealthy_first(pods: Iterable[Json]) -> Iterator[_Container]:
 
 
 def _collect_log(
-    cluster: Cluster, namespace: str, container: _Container, previous: bool, since_s: int
+    cluster: Cluster, namespace: str, container: _Container, previous: bool, since_s: int, masker: OutputMasker
 ) -> Attachment | None:
     """Return the tail of a container's log as an attachment, or None if the log no longer exists."""
     name = f"log of {container.label}"
@@ -213,6 +232,8 @@ def _collect_log(
         if previous and error.status == 400:  # "previous terminated container not found"
             return None
         return Attachment(name, f"could not be read: {error}")
+    # Mask before the final cut, which could split a secret.
+    text = masker.mask(text[-2 * _MAX_LOG_BYTES :])
     tail = text[-_MAX_LOG_BYTES:]
     if len(tail) < len(text):
         complete_lines = tail.split("\n", 1)[-1]

@@ -38,8 +38,13 @@ _NAME = (
     r"(?:password|passwd|passphrase|pwd|secret|token|credentials?|api[_.-]?key|access[_.-]?key|secret[_.-]?key"
     r"|private[_.-]?key|requirepass|masterauth|sentinelauth|auth-pass|sessionid|session[_.-]?id|csrftoken|pgpassword)"
 )
-# Values that stay visible: those that mean "no secret" in a configuration, and "${A-$B}" in a command to copy.
-_HARMLESS = r"""(?!(?:true|false|null|none|yes|no)\b|(?-i:"\$\{[A-Z_]+-\$[A-Z_]+\}"))"""
+# Words with which a sentence goes on after a colon, as in "without SECRET_KEY: each pod generates its own".
+_PROSE = (
+    r"(?<=: )(?:an?|the|each|every|all|any|one|its?|this|these|that|they|their|we|you|your|nobody|nothing|not|only"
+    r"|is|are|was|has|must|cannot) [a-z]"
+)
+# Values that stay visible: those that mean "no secret" in a configuration, "${A-$B}" in a command to copy, and prose.
+_HARMLESS = rf"""(?!(?:true|false|null|none|yes|no)\b|(?-i:"\$\{{[A-Z_]+-\$[A-Z_]+\}}")|{_PROSE})"""
 # Horizontal space only: the value of "password:" at the end of a line is not the first word of the next.
 _GAP = r"[^\S\r\n]*"
 _QUOTED = r"""(?P<quote>\\?["'])(?:(?!(?P=quote)).)+(?P=quote)"""
@@ -127,6 +132,14 @@ _RULES = (
 )
 
 
+def find_credentials(text: str) -> Iterator[str]:
+    """Yield the values that the patterns for secrets would mask in a text."""
+    for rule in _RULES:
+        for match in rule.pattern.finditer(text):
+            before, _, after = match.expand(rule.replacement).partition(MASK)
+            yield match[0].removeprefix(before).removesuffix(after)
+
+
 def encoded_forms(secret: str) -> set[str]:
     """Return the forms in which a secret may appear: verbatim, escaped, in Base64, and its long lines on their own."""
     forms = {secret, secret.strip()}
@@ -190,14 +203,19 @@ class Redactor:
     def _mask_unless_public(self, match: re.Match[str]) -> str:
         return match[0] if self._is_public(match.string, *match.span()) else MASK
 
-    def _mask(self, text: str) -> str:
-        """Mask the registered secrets, and then everything that matches a pattern for secrets."""
+    def mask_registered(self, text: str) -> str:
+        """Return the text with only the registered secrets masked."""
         if self._normalised_forms:
             text = mask_spans(text, self._find_secret_spans)
         # One regex for all forms would take seconds to compile after each new secret, so use only those that occur.
         if present := [form for form in self._forms if form in text]:
             present.sort(key=lambda form: (-len(form), form))  # a secret that contains another one is masked as a whole
             text = re.sub("|".join(map(re.escape, present)), self._mask_unless_public, text)
+        return text
+
+    def _mask(self, text: str) -> str:
+        """Mask the registered secrets, and then everything that matches a pattern for secrets."""
+        text = self.mask_registered(text)
         lowered = _lowered(text)
         for rule in _RULES:
             if (changed := rule.apply(text, lowered, self._is_public)) is not text:
@@ -231,6 +249,12 @@ class Redactor:
 
 
 _SECRET_KEY = re.compile(rf"{_NAME}$|^(?:proxy-)?authorization$|^(?:set-)?cookie$", re.IGNORECASE)
+_CREDENTIAL_NAME = re.compile(rf"(?:{_NAME}|api key|(?<![a-z])(?:pass|pw|salt)|[_.-]key|key.?base)$", re.IGNORECASE)
+
+
+def is_credential_name(name: str) -> bool:
+    """Return whether a setting or a column with this name holds a password, a token or a key."""
+    return bool(_CREDENTIAL_NAME.search(name))
 
 
 def replace_control_characters(text: str) -> str:

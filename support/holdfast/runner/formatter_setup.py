@@ -21,6 +21,7 @@ from behave.formatter.base import StreamOpener
 
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.report.formatter import HoldfastFormatter
+from holdfast.report.masked_stream import MaskedOutput
 from holdfast.runner.workspace import FORMATTER
 
 _DEFAULT_ALLURE_FOLDER = "allure-results"
@@ -67,7 +68,7 @@ def put_holdfast_first(config: Any) -> None:
     holdfast_formatters.sort(key=lambda pair: select_formatter_class(pair[0]) is HoldfastFormatter)
     first = holdfast_formatters[0] if holdfast_formatters else (FORMATTER, StreamOpener("reports/results"))
     config.format = [name for name, _ in (first, *others)]
-    config.outputs = [output for _, output in (first, *others)]
+    config.outputs = [first[1], *(MaskedOutput(output) for _, output in others)]
 
 
 def remove_allure_hooks(environment: dict[str, Any]) -> list[Path]:

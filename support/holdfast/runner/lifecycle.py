@@ -49,7 +49,7 @@ from holdfast.runner.cluster_setup import create_stop_watch, install_observer, o
 from holdfast.runner.cpu_steal import CpuTicks
 from holdfast.runner.empty_run_guard import NothingRunGuard
 from holdfast.runner.feature_targets import FeatureTarget, expand_for_targets, target_of_feature
-from holdfast.runner.installations import installation_for
+from holdfast.runner.installations import installation_for, mask_known_credentials
 from holdfast.runner.needs import NeedsChecker, why_subject_is_protected
 from holdfast.runner.run_hooks import hooks_for
 from holdfast.runner.tags import needs, promise_ids, why_disabled
@@ -135,6 +135,7 @@ def start_run(features: Sequence[Any], config: Any) -> Mapping[str, Suite]:
         profile = _check_and_complete_profile(
             profiles[name], cluster, cluster_choice.platform, scenario_tags
         ).model_copy(update={"observer": source})
+        mask_known_credentials(cluster, profile)
         stop_monitor = create_stop_watch(cluster, profile, [profiles[other] for other in tags], observer)
         faults = _lazy_fault_session(cluster, profile, limits, settings, cluster_choice.platform, stop_monitor)
         notices = _leftover_notices(cluster, profile, settings.run)

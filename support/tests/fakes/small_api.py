@@ -41,6 +41,7 @@ class SmallApi:
         self.seen: list[str] = []  # the Authorization header of each request
         self.called: list[str | None] = []  # the server name (SNI) of each TLS handshake
         self.body: Json = {}  # the response to an ordinary GET
+        self.lists: dict[str, list[Json]] = {}  # the items of a kind, such as "secrets"
         self.handler_overrides: list[Callable[[Any], object]] = []  # each handles one of the next requests
         self.ahead = 0.0  # seconds by which the server's clock is ahead of the local one
         self.command: Iterable[Frame] = [SUCCESS]  # the output of every exec
@@ -125,6 +126,8 @@ class _Handler(BaseHTTPRequestHandler):
     def _object(self) -> Json:
         """Return the one object that this server has. In holdfast's namespace it carries holdfast's label."""
         body: Json = self.server.api.body  # type: ignore[attr-defined]
+        if items := self.server.api.lists.get(self.path.partition("?")[0].rpartition("/")[2]):  # type: ignore[attr-defined]
+            return {"items": items}
         if "/namespaces/holdfast/" not in self.path or "metadata" not in body:
             return body
         return body | {"metadata": body["metadata"] | {"labels": MANAGED}}

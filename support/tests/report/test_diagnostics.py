@@ -46,7 +46,7 @@ class FakeCluster:
     """Answers from memory; a value that is an exception is raised."""
 
     def __init__(self, **answers: Any) -> None:
-        self.answers: dict[str, Any] = {"events": [], "nodes": [NODE], "pods": [], **answers}
+        self.answers: dict[str, Any] = {"events": [], "nodes": [NODE], "pods": [], "secrets": [], **answers}
         self.asked: list[tuple[str, bool, int | None]] = []
 
     def now(self) -> datetime:
