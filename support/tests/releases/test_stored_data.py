@@ -53,7 +53,11 @@ def edited(first: Path, **sections: Any) -> str:
 
 def test_profiles_mean_the_same_and_are_found_by_their_old_paths(old: Path) -> None:
     for path, meaning in known(old)["profiles"].items():
-        assert list(differences(meaning, load_profile(str(old / path)).model_dump(mode="json"))) == [], path
+        profile = load_profile(str(old / path))
+        if "allow" in meaning:  # a bare reason covers the only store or workload, and none of several
+            reason, names = meaning["allow"].pop("data_loss"), [*profile.stores, *profile.workloads]
+            assert profile.allow.data_loss == ({names[0]: reason} if reason and len(names) == 1 else {}), path
+        assert list(differences(meaning, profile.model_dump(mode="json"))) == [], path
         assert (
             load_profile(path if old.name == "15a9604" else str(CHECKOUT / path)).cluster.namespace
             == meaning["cluster"]["namespace"]
