@@ -18,7 +18,7 @@ from holdfast.base.paths import workspace_dir
 from holdfast.checks.watch.change import POLL_INTERVAL_S, ChangeResult, TeamChange, measure_change
 from holdfast.checks.watch.command import CommandSpec, TeamCommand
 from holdfast.checks.watch.judging import find_long_pause
-from holdfast.checks.watch.masking import CommandMasker, read_secrets, secrets_in_arguments
+from holdfast.checks.watch.masking import CommandMasker, secrets_in_arguments
 from holdfast.checks.watch.output import Show
 from holdfast.faults.intents import ByItself
 from holdfast.faults.means import Means
@@ -29,6 +29,7 @@ from holdfast.profiles.watch import NO_SERVICE_REASON, parse_duration
 from holdfast.report.commands import record_file
 from holdfast.report.folders import results_dir
 from holdfast.report.redaction import mask_secrets
+from holdfast.report.stored_secrets import read_secrets
 from holdfast.scenario.injection.hits import Hit, Hits, Whom
 from holdfast.scenario.injection.injector import injector, warm_up
 from holdfast.scenario.traffic import Writers

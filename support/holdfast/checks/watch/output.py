@@ -13,8 +13,9 @@ from collections.abc import Callable
 from itertools import groupby
 
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
-from holdfast.checks.watch.masking import COLOUR_CODE, CommandMasker
+from holdfast.checks.watch.masking import CommandMasker
 from holdfast.report.redaction import replace_control_characters
+from holdfast.report.stored_secrets import COLOUR_CODE
 
 Show = Callable[[str], object]
 

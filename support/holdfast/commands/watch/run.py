@@ -14,7 +14,6 @@ from holdfast.base.paths import workspace_dir
 from holdfast.base.progress import ProgressReporter
 from holdfast.base.terminal import HEARTBEAT
 from holdfast.checks.watch.command import CommandSpec, TeamCommand
-from holdfast.checks.watch.masking import read_secrets
 from holdfast.clusters import choice
 from holdfast.commands.test import run
 from holdfast.commands.watch import plan
@@ -25,6 +24,7 @@ from holdfast.profiles.watch import WatchLimits, parse_duration
 from holdfast.report import folders
 from holdfast.report.commands import CommandRecord, record_file
 from holdfast.report.model import read_run
+from holdfast.report.stored_secrets import read_secrets
 from holdfast.report.watch_figures import read_change_summary, watch_figures
 from holdfast.runner.conclusion import read_run_verdict
 

@@ -8,7 +8,8 @@ from unittest.mock import MagicMock
 
 import pytest
 
-from holdfast.checks.watch.masking import CommandMasker, read_secrets
+from holdfast.checks.watch.masking import CommandMasker
+from holdfast.report.stored_secrets import read_secrets
 
 SECRET = "tiger4lily"
 
