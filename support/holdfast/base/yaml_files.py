@@ -1,4 +1,4 @@
-"""Reads the YAML files that users write, in any Unicode encoding, with size limits and helpful error messages.
+"""Reads the YAML files that users write, with size limits and helpful error messages.
 
 PyYAML implements YAML 1.1, which reads `NO` as false, `01234` as 668 and `12:30` as 750. This module keeps such values,
 and dates, as text. A caller that needs a number, a date or a boolean converts the text itself.
@@ -16,6 +16,8 @@ from pathlib import Path
 from typing import Any
 
 import yaml
+
+from holdfast.base.text import NotUtf8, decode
 
 MEGABYTE = 1_000_000
 MAX_VALUES = 100_000  # keys and values, with aliases expanded; more would take over a second to reject
@@ -109,7 +111,7 @@ def read(
     data = read_first_bytes(file, max_bytes + 1)
     if len(data) > max_bytes:
         raise UnreadableYaml(f"it is larger than the limit of {max_bytes / MEGABYTE:g} MB")
-    text = _decode(data)
+    text = _join_surrogate_pairs(decode_text(data))
     try:
         _check_size_limits(text, max_bytes)
         roots = [node for node in yaml.compose_all(text, _Loader) if node.value != ""]
@@ -117,7 +119,8 @@ def read(
         raise UnreadableYaml(_describe_syntax_error(error, text)) from error
     except yaml.reader.ReaderError as error:
         line = text.count("\n", 0, max(0, text.find(chr(error.character)))) + 1
-        raise UnreadableYaml(f"line {line} has the control character U+{error.character:04X}: remove it") from error
+        problem = f"line {line} has the control character U+{error.character:04X}"
+        raise UnreadableYaml(f"{problem}: remove it, and save the file as UTF-8") from error
     document = YamlDocument(second_document_line=_line_of(roots[1]) if roots[1:] else 0)
     document.body = _Builder(document, unquoted).value(roots[0], ()) if roots else None
     return document
@@ -134,15 +137,17 @@ def read_first_bytes(file: Path, max_bytes: int) -> bytes:
         raise UnreadableYaml(f"it cannot be read: {error.strerror}") from error
 
 
-def _decode(data: bytes) -> str:
-    """Decode a YAML or JSON file from UTF-8, UTF-16 or UTF-32. Raises UnreadableYaml for any other encoding."""
-    encoding = json.detect_encoding(data)  # YAML and JSON tell UTF-8, -16 and -32 apart in the same way
+def decode_text(data: bytes) -> str:
+    """Return the text of a user's file. Raises UnreadableYaml if it is not UTF-8."""
     try:
-        text = data.decode(encoding)
-    except UnicodeDecodeError as error:
-        line = data.count(b"\n", 0, error.start) + 1
-        raise UnreadableYaml(f"line {line} is in an unknown encoding: save the file as UTF-8") from error
-    if text.lstrip().startswith("{"):  # JSON escapes an emoji as a surrogate pair, which libyaml refuses
+        return decode(data)
+    except NotUtf8 as error:
+        raise UnreadableYaml(str(error)) from error
+
+
+def _join_surrogate_pairs(text: str) -> str:
+    """Unescape the emojis in a JSON document. JSON writes each as a surrogate pair, which libyaml refuses."""
+    if text.lstrip().startswith("{"):
         return _SURROGATE_PAIR.sub(lambda match: json.loads(f'"{match[1]}"') if match[1] else match[0], text)
     return text
 

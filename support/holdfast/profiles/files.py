@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import codecs
 import difflib
 import os
 import re
@@ -17,6 +16,7 @@ from holdfast.observer.agent.journeys import exact
 
 NO_PROFILE = ","  # as HOLDFAST_PROFILE: an empty list, so that the workspace's is not read either
 
+_MISNAMED_PROFILE = "holdfast.yml"
 _CURLY = "\u201c\u201d\u201e\u2018\u2019\u201a\u00ab\u00bb"  # quotes of word processors and chats
 _CURLY_QUOTED = re.compile(f"[{_CURLY}]([^{_CURLY}]*|.*[{_CURLY}])", re.DOTALL)
 _JSON_KEYS = ("json", "variables", "values")  # keys of an action
@@ -55,10 +55,31 @@ def read(file: Path) -> yaml_files.YamlDocument:
 
 
 def _workspace_profile() -> list[str]:
-    """Return the path of the workspace's holdfast.yaml in a list, which is empty if it is missing or only comments."""
+    """Return the path of the workspace's holdfast.yaml in a list, which is empty if it is missing or only comments.
+
+    Raises Refusal if the profile seems to have been saved as holdfast.yml.
+    """
     file = workspace_dir() / PROFILE_FILE
-    lines = file.read_bytes().removeprefix(codecs.BOM_UTF8).splitlines() if file.is_file() else []
-    return [str(file)] if any(line.strip()[:1] not in (b"", b"#") for line in lines) else []
+    is_filled_in = _has_settings(file)
+    for folder in (Path.cwd(), *Path.cwd().parents):
+        if is_filled_in and folder == file.parent:
+            break
+        if os.path.isfile(misnamed := folder / _MISNAMED_PROFILE):
+            remedy = f"Rename it to {PROFILE_FILE}, or select a profile with --profile or HOLDFAST_PROFILE."
+            raise Refusal(f"{misnamed} is not read: the default profile is {PROFILE_FILE}.", remedy, ExitCode.USAGE)
+    return [str(file)] if is_filled_in else []
+
+
+def _has_settings(file: Path) -> bool:
+    """Return whether a file exists and has more than comments. An invalid one does, so that loading reports it."""
+    if not os.path.isfile(file):
+        return False
+    try:
+        data = yaml_files.read_first_bytes(file, yaml_files.MEGABYTE + 1)
+        lines = yaml_files.decode_text(data).splitlines()
+    except yaml_files.UnreadableYaml:
+        return True
+    return len(data) > yaml_files.MEGABYTE or any(line.strip()[:1] not in ("", "#") for line in lines)
 
 
 def _shipped_profiles() -> dict[str, Path]:

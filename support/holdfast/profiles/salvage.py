@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import difflib
-import json
 import re
 from contextlib import suppress
 from pathlib import Path
@@ -33,7 +32,7 @@ def contexts_in(file: Path) -> list[str]:
         if not has_duplicate_key and (contexts := _contexts_in_yaml(substitute_variables(document.body)[0])):
             return contexts
     data = yaml_files.read_first_bytes(file, _MAX_BYTES)
-    return _contexts_in_text(data.decode(json.detect_encoding(data), errors="replace"))
+    return _contexts_in_text(data.decode("utf-8-sig", errors="replace"))
 
 
 def _contexts_in_yaml(body: Any) -> list[str]:

@@ -41,7 +41,7 @@ def write_environment(results_dir: Path, values: Mapping[str, object]) -> None:
     versions = {"Python": sys.version.split()[0], **{package: version(package) for package in _PACKAGES}}
     pending["Suite"] = ", ".join(f"{name} {number}" for name, number in versions.items())
     lines = []
-    for line in _read_lines(results_dir):  # a team's own lines stay exactly as they are
+    for line in _read_lines(results_dir):  # a team's own lines are kept
         name = _remove_backslash_escapes(line.partition(" = ")[0])
         lines.append(_format_property(name, pending.pop(name)) if name in pending else f"{line}\n")
     lines += [_format_property(name, value) for name, value in pending.items()]
@@ -51,11 +51,7 @@ def write_environment(results_dir: Path, values: Mapping[str, object]) -> None:
 def _read_lines(results_dir: Path) -> list[str]:
     """Return the lines of `environment.properties`, or an empty list if there is no such file."""
     file = results_dir / _FILE
-    content = file.read_bytes() if file.exists() else b""
-    try:
-        return content.decode().splitlines()
-    except UnicodeDecodeError:  # the traditional encoding of .properties files
-        return content.decode("latin-1").splitlines()
+    return file.read_text("utf-8", errors="replace").splitlines() if file.exists() else []
 
 
 def _format_property(name: str, value: str) -> str:

@@ -9,7 +9,6 @@ from pathlib import Path
 from typing import Any
 
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.base.feature_files import read_unicode_text
 from holdfast.base.paths import PROFILE_FILE
 from holdfast.commands.init import behave_project
 from holdfast.commands.init.cucumber_glue import render_glue
@@ -91,7 +90,7 @@ def _write_generated(file: Path, text: str) -> str:
 
 
 def _read(file: Path) -> str:
-    return read_unicode_text(file, errors="replace")
+    return file.read_text("utf-8-sig", errors="replace")
 
 
 def _as_json(value: object) -> str:

@@ -11,12 +11,11 @@ from pathlib import Path
 
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.paths import shipped_dir, workspace_dir
+from holdfast.base.text import NotUtf8, decode
 from holdfast.commands.upgrade import features, imports, profiles
 
 # Each changes the lines of a file in place, and yields remarks: the line, the text, whether the user has to act.
 _REWRITERS = {".feature": features.rewrite, ".py": imports.rewrite, ".yaml": profiles.rewrite, ".yml": profiles.rewrite}
-_ENCODING_BY_BOM = {codecs.BOM_UTF32_LE: "utf-32-le", codecs.BOM_UTF32_BE: "utf-32-be"}
-_ENCODING_BY_BOM |= {codecs.BOM_UTF16_LE: "utf-16-le", codecs.BOM_UTF16_BE: "utf-16-be"}
 
 
 def upgrade(paths: Sequence[Path], echo: Callable[[str], object], *, dry_run: bool) -> int:
@@ -35,17 +34,14 @@ def upgrade(paths: Sequence[Path], echo: Callable[[str], object], *, dry_run: bo
         shown = os.path.relpath(file)
         try:
             data = resolved.read_bytes()
-            # The byte order mark stays in the text, and bytes that are not UTF-8 are written back unchanged.
-            encoding = next((name for mark, name in _ENCODING_BY_BOM.items() if data.startswith(mark)), "utf-8")
-            text = data.decode(encoding, "surrogateescape")
-            lines = text.removeprefix("\ufeff").splitlines(keepends=True)
+            lines = decode(data).splitlines(keepends=True)
             for line, remark, needs_action in list(_REWRITERS[file.suffix.lower()](resolved, lines)):
                 # A rewritten line may have become several, which shifts the later ones.
                 line_number = line if dry_run else len("".join(lines[: line - 1]).splitlines()) + 1
                 echo(f"{shown}:{line_number}: {remark}")
                 manual_changes += needs_action
-            bom = "\ufeff" if text.startswith("\ufeff") else ""
-            new_data = (bom + "".join(lines)).encode(encoding, "surrogateescape")
+            bom = codecs.BOM_UTF8 if data.startswith(codecs.BOM_UTF8) else b""
+            new_data = bom + "".join(lines).encode()
             if new_data != data:
                 if dry_run:
                     echo(f"{shown}: would be rewritten")
@@ -53,8 +49,11 @@ def upgrade(paths: Sequence[Path], echo: Callable[[str], object], *, dry_run: bo
                     backup = _replace_with_backup(resolved, new_data)
                     echo(f"{shown}: rewritten; backup: {backup}")
                 changed += 1
-        except (OSError, UnicodeError) as error:
-            echo(f"{shown}: not upgraded: {getattr(error, 'strerror', error)}")
+        except NotUtf8 as error:
+            echo(f"{shown}:{error.line}: not upgraded: {error}")
+            manual_changes += 1
+        except OSError as error:
+            echo(f"{shown}: not upgraded: {error.strerror}")
             manual_changes += 1
     outcome = "to rewrite" if dry_run else "rewritten"
     echo(f"{changed} of {len(files)} files {outcome}; {manual_changes} places to change by hand.")

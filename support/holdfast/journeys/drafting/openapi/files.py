@@ -90,21 +90,24 @@ class OpenApiDocument:
 def _parse_file(file: Path) -> Any:
     """Parse a JSON or YAML file, or raise UnreadableYaml. The JSON parser is preferred, because it is much faster."""
     data = yaml_files.read_first_bytes(file, _MAX_BYTES + 1)
-    start = data[:2000].decode(json.detect_encoding(data), errors="replace").lstrip()
+    if len(data) > _MAX_BYTES:
+        raise UnreadableYaml(f"it is larger than the limit of {_MAX_BYTES // MEGABYTE} MB")
+    text = yaml_files.decode_text(data)
+    start = text[:2000].lstrip()
     if start.startswith("<"):
         raise UnreadableYaml(
             "it is a web page or XML; on a Swagger UI page, the link to the document is below the title"
         )
     if start.startswith(("//", "/*")):
         raise UnreadableYaml("it begins with a comment, which JSON does not allow: remove it")
-    if len(data) > _MAX_BYTES or not start.startswith("{"):
+    if not start.startswith("{"):
         return _parse_yaml(file)
     try:
-        return json.loads(data)
+        return json.loads(text)
     except json.JSONDecodeError as error:
         # YAML tolerates trailing commas and missing quotes, but would read a comment as part of a key.
         with suppress(UnreadableYaml):
-            if not re.search(rb"(?m)(^|[\s,{\[])/[/*]", data):
+            if not re.search(r"(?m)(^|[\s,{\[])/[/*]", text):
                 return _parse_yaml(file)
         raise UnreadableYaml(
             f"it has invalid JSON in line {error.lineno}, column {error.colno}: {error.msg}"

@@ -2,14 +2,13 @@
 
 from __future__ import annotations
 
-import json
 from pathlib import Path
 
-from holdfast.base.yaml_files import MEGABYTE, UnreadableYaml, read_first_bytes
+from holdfast.base.yaml_files import MEGABYTE, UnreadableYaml, decode_text, read_first_bytes
 
 
 def read_text_file(file: Path, max_megabytes: int) -> str:
-    """Read a text file, detecting its encoding.
+    """Read a UTF-8 file.
 
     Raises TooLarge if it exceeds `max_megabytes`, and UnreadableYaml if it is unreadable, empty or an archive.
     """
@@ -18,10 +17,7 @@ def read_text_file(file: Path, max_megabytes: int) -> str:
         raise TooLarge(f"it is larger than {max_megabytes} MB")
     if data.startswith((b"PK\x03\x04", b"\x1f\x8b")):
         raise UnreadableYaml("it is an archive, which must be unpacked first")
-    try:
-        text = data.decode(json.detect_encoding(data))
-    except UnicodeError:  # probably saved by a Windows editor
-        text = data.decode("cp1252", errors="replace")
+    text = decode_text(data)
     if not text.strip():
         raise UnreadableYaml("it is empty")
     return text

@@ -160,7 +160,7 @@ def load_manifests(path: str) -> list[Json]:
         if mark:
             reason = f"invalid YAML at line {mark.line + 1}"
         else:
-            reason = getattr(error, "strerror", "") or "it is not a text file"
+            reason = getattr(error, "strerror", "") or "it is not UTF-8 text"
         raise Refusal(f"The restore's manifest {path} cannot be read: {reason}.", remedy, ExitCode.USAGE) from None
     objects: list[Json] = []
     for document in documents:
