@@ -29,7 +29,11 @@ def assess_applications(
     applications = {}
     for name, entry in entries.items():
         container = profile.workloads[name].container if profile else entry.entry.get("container", "")
-        applications[name] = Application(entry.covers[0].template, container, entry.covers[0].pods)
+        workload = entry.covers[0]
+        spec = workload.pods[0]["spec"] if workload.pods else {}  # what a run sees, with all that was injected
+        applications[name] = Application(
+            spec if spec.get("containers") else workload.template, container, workload.pods
+        )
 
     def read_data(kind: str, name: str) -> Mapping[str, str]:
         """Return a ConfigMap's data, or a Secret's keys with empty values."""

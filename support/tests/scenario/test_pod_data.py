@@ -139,12 +139,7 @@ def test_writes_are_evidence_unless_something_else_keeps_them():
     assert not refusal(install(CLAIM), site=WRITE)
     for name in ("DATABASE_URL", "POSTGRES_PASSWORD", "API_URL"):
         variable = {"name": name, "valueFrom": {"secretKeyRef": {"name": "books", "key": "value"}}}
-        assert not refusal(install(EMPTY_DIR, env=[variable]), site=WRITE)
-
-
-def test_an_empty_dir_alone_is_a_warning():
-    assert "/data is an emptyDir" in findings(install(EMPTY_DIR))["ephemeral-volume"]
-    assert not refusal(install(EMPTY_DIR))
+        assert not refusal(install(env=[variable]), site=WRITE)
 
 
 def test_a_store_cannot_be_declared_stateless():

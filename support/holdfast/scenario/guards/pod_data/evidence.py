@@ -13,9 +13,15 @@ from holdfast.kube.meshes import containers_without_sidecars
 from holdfast.kube.workloads import mount_containing
 from holdfast.profiles import Profile
 from holdfast.profiles.website import Web
-from holdfast.scenario.guards.pod_data.data_folders import filled_folders_command, is_meant_for_data
+from holdfast.scenario.guards.pod_data.data_folders import (
+    TEMPORARY_FOLDER,
+    filled_folders_command,
+    is_meant_for_data,
+    may_hold_data,
+    parse_filled_folders,
+)
 from holdfast.scenario.guards.pod_data.scan import exec_output, parse_scan, scan_command
-from holdfast.scenario.guards.pod_data.settings import ContainerSettings, ReadData, read_settings
+from holdfast.scenario.guards.pod_data.settings import ContainerSettings, ReadData, names_object_storage, read_settings
 
 _OPT_OUT = 'add `stateless: "<reason>"` to the workload in the profile.'
 _MOVE_DATA = (
@@ -43,6 +49,21 @@ FILES_IN_POD = Rule(
     summary="an application's data folder holds files, and is an ephemeral volume",
     promises=("WB-107",),
 )
+UNSEARCHED_FOLDER = Rule(
+    "unsearched-data-folder",
+    "holdfast needs a shell in the container, and the permission to run it, to see whether the folder holds data. "
+    f"If it does, copy the data out and move it to a PersistentVolumeClaim. If it does not, {_OPT_OUT}",
+    Stops.REPLACEMENT,
+    summary="an application's data folder is an ephemeral volume, and cannot be searched",
+)
+UPLOADS_IN_CONTAINER = Rule(
+    "uploads-in-container",
+    "Copy the uploads out of the running pod first, because any change to the pod template erases them. Then keep "
+    f"them on a PersistentVolumeClaim or in a bucket. If they are already kept elsewhere, {_OPT_OUT}",
+    Stops.RESTART,
+    summary="an application keeps uploaded files on no volume",
+    promises=("WB-107",),
+)
 WRITES_WITHOUT_STORE = Rule(
     "writes-without-store",
     "If the data is in the pod, export it, and then move it to a PersistentVolumeClaim or a database server. "
@@ -60,7 +81,9 @@ EPHEMERAL_VOLUME = Rule(
 _SCANNED_PODS = 3
 _LISTED_FILES = 3
 _CONFIGURATION = {"configMap", "secret", "projected", "downwardAPI", "image"}
-_TEMPORARY_FOLDER = re.compile(r"^/etc/|(^|[/._-])(tmp|temp|run|cache|logs?|shm|sockets?)($|[/._-])")
+_SAME_POD = re.compile(r"//(localhost|127\.0\.0\.1|unix)")
+_TELEMETRY_IMAGE = re.compile(r"filebeat|fluent|vector|promtail|alloy|opentelemetry|otel|datadog")
+_NODE_KEYS = ("kubernetes.io/hostname", "metadata.name")
 # Caches, Celery's timetable, NSS certificate stores and Fluent Bit's offsets; and prometheus_client's counters.
 _REBUILT_FILE = re.compile(
     r"[/._-]cache[/._-]|/(celerybeat-schedule|cert\d|key\d|flb_\w+)\.db$|/(counter|gauge|histogram|summary)_\w*\d\.db$"
@@ -73,11 +96,12 @@ class Storage(Enum):
     CONTAINER = "the container's own file system"
     EMPTY_DIR = "an emptyDir"
     EPHEMERAL_CLAIM = "a generic ephemeral volume"
+    HOST_PATH = "a hostPath volume"
     PERSISTENT = "a persistent volume"
     READ_ONLY = "a read-only file system"
 
 
-POD_VOLUMES = (Storage.EMPTY_DIR, Storage.EPHEMERAL_CLAIM)
+POD_VOLUMES = (Storage.EMPTY_DIR, Storage.EPHEMERAL_CLAIM, Storage.HOST_PATH)
 
 
 @dataclass(frozen=True, slots=True)
@@ -96,11 +120,12 @@ class Application:
 
     @property
     def containers_to_search(self) -> list[Json]:
-        """The containers to search: not a mesh's proxy, nor a privileged sidecar such as a container engine."""
+        """The containers to search: all but sidecars that are a mesh's proxy, a log shipper or a container engine."""
         containers = []
         for container in containers_without_sidecars(self.spec):
-            # A container engine's databases are only its own bookkeeping.
-            if container is self.main_container or not (container.get("securityContext") or {}).get("privileged"):
+            # Their files are only their own bookkeeping.
+            is_engine = (container.get("securityContext") or {}).get("privileged")
+            if container is self.main_container or not (is_engine or _TELEMETRY_IMAGE.match(_image_name(container))):
                 containers.append(container)
         return containers
 
@@ -113,6 +138,13 @@ class Application:
         """Return the paths at which a container mounts these kinds of storage."""
         paths = [mount["mountPath"] for mount in container.get("volumeMounts", [])]
         return [path for path in paths if storage_of(self.spec, container, path) in kinds]
+
+    def data_mounts(self, container: Json) -> list[Json]:
+        """Return a container's mounts that may hold data, and that a new pod would find empty."""
+        paths = self.mounts(container, *POD_VOLUMES)
+        return [
+            mount for mount in container.get("volumeMounts", []) if mount["mountPath"] in paths and may_hold_data(mount)
+        ]
 
     @property
     def has_persistent_volume(self) -> bool:
@@ -147,7 +179,29 @@ def storage_of(pod_spec: Json, container: Json, path: str) -> Storage:
         return Storage.READ_ONLY
     if "emptyDir" in volume:
         return Storage.EMPTY_DIR
+    if "hostPath" in volume and not _is_pinned_to_node(pod_spec):
+        return Storage.HOST_PATH
     return Storage.EPHEMERAL_CLAIM if "ephemeral" in volume else Storage.PERSISTENT
+
+
+def _is_pinned_to_node(pod_spec: Json) -> bool:
+    """Return whether a pod's replacement must run on the same node, as that of a DaemonSet's pod does."""
+    if any(key in (pod_spec.get("nodeSelector") or {}) for key in _NODE_KEYS):
+        return True
+    affinity = (pod_spec.get("affinity") or {}).get("nodeAffinity") or {}
+    terms = (affinity.get("requiredDuringSchedulingIgnoredDuringExecution") or {}).get("nodeSelectorTerms") or []
+    if len(terms) != 1:
+        return False
+    rules = [*terms[0].get("matchExpressions", []), *terms[0].get("matchFields", [])]
+    return any(rule["key"] in _NODE_KEYS and rule["operator"] == "In" and len(rule["values"]) == 1 for rule in rules)
+
+
+def _image_name(container: Json) -> str:
+    return str(container.get("image", "")).rpartition("/")[2]
+
+
+def _how_lost(storage: Storage) -> str:
+    return "left behind if the pod moves to another node" if storage is Storage.HOST_PATH else "erased with the pod"
 
 
 @dataclass(frozen=True, slots=True)
@@ -171,18 +225,20 @@ class PodDataAssessor:
         timed_out_pods: set[str] = set()
         for container in application.spec["containers"]:
             files |= self._database_files(application, container, timed_out_pods)
+        upload_folders = {path: files.pop(path) for path in list(files) if path.endswith("/")}
         persistent = [path for path, storage in files.items() if storage is Storage.PERSISTENT]
         findings = _file_findings(files)
         if not findings:
             # Files in a folder do not prove that the journey writes there, so its finding still guards a restart.
-            findings = [*self._folder_findings(application, timed_out_pods), *self._journey_findings(name, application)]
+            findings = [*self._folder_findings(application), *self._journey_findings(name, application)]
+        findings += _upload_folder_findings(upload_folders) or self._upload_findings(name, application)
         findings = findings or _ephemeral_volume_warnings(application)
         return PodData(findings, application.has_persistent_volume, persistent, timed_out_pods)
 
     def _database_files(
         self, application: Application, container: Json, timed_out_pods: set[str]
     ) -> dict[str, Storage]:
-        """Return a container's database files, each with the kind of storage that it is on.
+        """Return a container's database files and upload folders, each with the kind of storage that it is on.
 
         A search of the running pods takes precedence over the files that the settings name. A pod whose search does not
         finish is added to `timed_out_pods`.
@@ -235,36 +291,61 @@ class PodDataAssessor:
                 files[path] = changed or files.get(path, False)
         return files if any_scanned else None
 
-    def _folder_findings(self, application: Application, timed_out_pods: set[str]) -> list[Finding]:
-        """Return a finding for each ephemeral volume that is meant for data and holds files in a running pod.
+    def _folder_findings(self, application: Application) -> list[Finding]:
+        """Return a finding for each data folder on an ephemeral volume that holds files, or cannot be searched."""
+        may_exec = not (self.profile and self.profile.lacks.exec)
+        if not application.pods or (self.cluster is None and may_exec):  # a run will search them
+            return []
+        filled: dict[str, Finding] = {}  # by volume, since several containers may mount the same
+        unsearched: dict[str, Finding] = {}
+        searched: set[str] = set()
+        for container in application.containers_to_search:
+            mounts = application.data_mounts(container)
+            results = self._search_folders(application, container, mounts) if mounts and may_exec else {}
+            for mount in mounts:
+                path, volume = mount["mountPath"], f"{mount['name']}/{mount.get('subPath', '')}"
+                storage = storage_of(application.spec, container, path)
+                where = f"is {storage.value}, which is {_how_lost(storage)}"
+                if path not in results:
+                    unsearched[volume] = UNSEARCHED_FOLDER.found(
+                        f"the data folder {path} cannot be searched and {where}"
+                    )
+                    continue
+                searched.add(volume)
+                if results[path] and is_meant_for_data(mount):
+                    filled[volume] = FILES_IN_POD.found(f"the data folder {path} holds files and {where}")
+        return [*filled.values(), *(finding for volume, finding in unsearched.items() if volume not in searched)]
 
-        A pod whose search does not finish is added to `timed_out_pods`.
-        """
-        if self.cluster is None or (self.profile and self.profile.lacks.exec):
-            return []
-        container = application.main_container
-        folders: dict[str, Storage] = {}
-        for mount in container.get("volumeMounts", []):
-            path = mount["mountPath"]
-            storage = storage_of(application.spec, container, path)
-            if storage in POD_VOLUMES and is_meant_for_data(mount) and not _TEMPORARY_FOLDER.search(path):
-                folders[path] = storage
-        if not folders:
-            return []
-        command = filled_folders_command(list(folders))
-        filled: set[str] = set()
+    def _search_folders(self, application: Application, container: Json, mounts: Sequence[Json]) -> dict[str, bool]:
+        """Return whether each mount path holds files in one of the oldest pods. Omit those that cannot be searched."""
+        assert self.cluster is not None
+        command = filled_folders_command([mount["mountPath"] for mount in mounts])
+        folders: dict[str, bool] = {}
         for pod in application.oldest_pods:
             output = exec_output(self.cluster, self.namespace, pod, container["name"], command)
-            if output is None:
-                timed_out_pods.add(pod["metadata"]["name"])
-                break
-            filled.update(output.splitlines())
-        findings = []
-        for path, storage in folders.items():
-            if path in filled:
-                message = f"the data folder {path} holds files and is {storage.value}, which is erased with the pod"
-                findings.append(FILES_IN_POD.found(message))
-        return findings
+            if output is None:  # this pod may hold files where the others have none
+                return {path: True for path, is_filled in folders.items() if is_filled}
+            for path, is_filled in parse_filled_folders(output).items():
+                folders[path] = is_filled or folders.get(path, False)
+        return folders
+
+    def _upload_findings(self, name: str, application: Application) -> list[Finding]:
+        """Return a finding if a journey uploads files to an application that seems to have only its pod for them."""
+        if self.profile is None or application.has_persistent_volume:
+            return []
+        for site_name, site in self.profile.web.items():
+            if site.workloads[-1:] != [name] or not any(action.files for action in site.actions.values()):
+                continue
+            places = [*site.uses, *(settings.text for settings in self._settings(application))]
+            if any(map(names_object_storage, places)) or self._is_proxy(application, self.profile, site):
+                continue
+            message = f"a journey uploads files to {site_name}, which has no persistent volume and names no bucket"
+            for container in application.containers_to_search:
+                if storage_of(application.spec, container, "/") is Storage.CONTAINER:
+                    return [UPLOADS_IN_CONTAINER.found(f"{message}, so its uploads are presumably erased by a restart")]
+            if any(map(application.data_mounts, application.containers_to_search)):
+                return [FILES_IN_POD.found(f"{message}, so its uploads are presumably erased with the pod")]
+        return []
 
     def _journey_findings(self, name: str, application: Application) -> list[Finding]:
         """Return a finding if the workload serves a website that accepts writes but seems to have no
@@ -276,19 +357,22 @@ class PodDataAssessor:
             writes = site.has_write or any(action.confirmed_by for action in site.actions.values())
             if name not in site.workloads or not writes or self._has_store(self.profile, site):
                 continue
-            other_hosts = [address.host for address in self.profile.addresses_used_by(site)]
-            # A proxy in the same pod passes requests on to its neighbour, which still has to keep the data.
-            for settings in self._settings(application):
-                if settings.names_backend(other_hosts) and not re.search(
-                    r"//(localhost|127\.0\.0\.1|unix)", settings.text
-                ):
-                    return []
+            if self._is_proxy(application, self.profile, site):
+                return []
             message = (
                 f"a journey writes to {site_name}, which uses no known store and has no persistent volume, "
                 "so its data is presumably lost with the pod"
             )
             return [WRITES_WITHOUT_STORE.found(message)]
         return []
+
+    def _is_proxy(self, application: Application, profile: Profile, site: Web) -> bool:
+        """Return whether the application passes requests on to a backend outside its pod."""
+        other_hosts = [address.host for address in profile.addresses_used_by(site)]
+        return any(
+            settings.names_backend(other_hosts) and not _SAME_POD.search(settings.text)
+            for settings in self._settings(application)
+        )
 
     def _has_store(self, profile: Profile, site: Web) -> bool:
         """Return whether the website seems to keep its data in a store or on a persistent volume."""
@@ -317,11 +401,21 @@ def _file_findings(files: dict[str, Storage]) -> list[Finding]:
         if not paths:
             continue
         subject = f"files {', '.join(paths)} are" if len(paths) > 1 else f"file {paths[0]} is"
-        message = f"the database {subject} on {storage.value}, which is erased"
+        message = f"the database {subject} on {storage.value}, which is"
         if storage is Storage.CONTAINER:
-            findings.append(DATABASE_IN_CONTAINER.found(f"{message} by a restart"))
+            findings.append(DATABASE_IN_CONTAINER.found(f"{message} erased by a restart"))
         else:
-            findings.append(DATABASE_IN_POD.found(f"{message} with the pod"))
+            findings.append(DATABASE_IN_POD.found(f"{message} {_how_lost(storage)}"))
+    return findings
+
+
+def _upload_folder_findings(folders: dict[str, Storage]) -> list[Finding]:
+    """Return a finding for each of these folders with new uploads that is outside any volume."""
+    findings = []
+    for path, storage in sorted(folders.items()):
+        if storage is Storage.CONTAINER and not TEMPORARY_FOLDER.search(path.removeprefix("/etc")):
+            message = f"the folder {path} holds new files and is on {storage.value}, which is erased by a restart"
+            findings.append(UPLOADS_IN_CONTAINER.found(message))
     return findings
 
 
@@ -331,7 +425,7 @@ def _ephemeral_volume_warnings(application: Application) -> list[Finding]:
     for container in application.containers_to_search:
         for path in application.mounts(container, *POD_VOLUMES):
             storage = storage_of(application.spec, container, path)
-            if not _TEMPORARY_FOLDER.search(path):
-                text = f"{path} is {storage.value}, which is erased with the pod"
+            if not TEMPORARY_FOLDER.search(path):
+                text = f"{path} is {storage.value}, which is {_how_lost(storage)}"
                 findings_by_text[text] = EPHEMERAL_VOLUME.found(text)
     return list(findings_by_text.values())

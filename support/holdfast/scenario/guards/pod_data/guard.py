@@ -13,7 +13,6 @@ from holdfast.faults.releases import RolloutFault
 from holdfast.faults.sizes import ReplicasSet
 from holdfast.findings.finding import Finding, Stops
 from holdfast.kube import Json, NotFound
-from holdfast.kube.errors import Forbidden
 from holdfast.kube.workloads import mounts_only_ephemeral
 from holdfast.report.caveats import attach_caveat
 from holdfast.scenario.guards.pod_data.effects import GENTLE, PRESSURE, REPLACING, may_restart
@@ -91,7 +90,7 @@ def restart_erases_store(fault: Fault, store: Workload, pod: Json) -> bool:
     try:
         folders = store.data_folders(read_pod(pod))
     except Unknown:
-        return False
+        return not server.data_mounts(server.main_container)
     return any(storage_of(server.spec, server.main_container, folder) is Storage.CONTAINER for folder in folders)
 
 
@@ -123,7 +122,7 @@ def _create_assessor(world: World, namespace: str) -> PodDataAssessor:
     def read_data(kind: str, name: str) -> Mapping[str, str]:
         try:
             return cluster.get(kind, name, namespace).get("data") or {}
-        except (Forbidden, NotFound):
+        except NotFound:  # the reference may be optional
             return {}
 
     return PodDataAssessor(namespace, application, read_data, cluster, profile)

@@ -1,4 +1,4 @@
-"""Looks for database files in a running container. It reads names and timestamps, never contents."""
+"""Looks for database files and uploads in a running container. It reads names and timestamps, never contents."""
 
 from __future__ import annotations
 
@@ -27,7 +27,20 @@ report() {
     for log in "$1-wal" "$1.wal"; do [ -s "$log" ] && [ "$log" -nt "$reference" ] && state=changed; done
     echo "$state $1"
 }
+report_uploads() {
+    case $1 in *static*) return 0;; esac
+    for name in upload uploads media attachments; do
+        case $1/ in */$name/*) ;; *) continue;; esac
+        for file in "$1"/*; do
+            [ -f "$file" ] && [ -s "$file" ] && [ "$file" -nt "$reference" ] || continue
+            above=$1/
+            echo "changed ${above%%/$name/*}/$name/"
+            return 0
+        done
+    done
+}
 walk() {
+    report_uploads "$1"
     for file in PATTERNS; do report "$file"; done
     for file in "$1"/*-wal; do report "${file%-wal}"; done
     [ "$2" -lt 6 ] || return 0
@@ -58,7 +71,8 @@ done
 def scan_command(paths: Sequence[str], skipped: Sequence[str], reference: str = _WRITTEN_AT_POD_START) -> list[str]:
     """Return a shell command that lists the database files under `paths`, except in the `skipped` folders.
 
-    It also prints whether each file is newer than the file `reference`.
+    It also prints whether each file is newer than the file `reference`. An upload folder with such newer files is
+    listed too, with a slash at its end.
     """
     folders = ":".join(folder.rstrip("/") for folder in (*_SYSTEM_FOLDERS, *_PACKAGE_DATABASES, *skipped))
     return ["sh", "-c", f"{_SCRIPT}echo {_END}", "sh", reference, f":{folders}:", *paths]

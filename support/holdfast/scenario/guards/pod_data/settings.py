@@ -29,6 +29,9 @@ _STORE_VARIABLE = re.compile(
     re.IGNORECASE,
 )
 _STORE_ADDRESS = re.compile(rf"({_STORE_NAMES}|s3)[\w+]{{0,20}}://|:({_STORE_PORTS})\b|backends\.({_STORE_NAMES})")
+_OBJECT_STORAGE = re.compile(
+    r"bucket|minio|(?<![a-z0-9])(s3|gcs)(?![a-z0-9])|azure_?(storage|blob|account)", re.IGNORECASE
+)
 _BACKEND = re.compile(
     r"(proxy|fastcgi|uwsgi|grpc)_pass|reverse_proxy|ProxyPass|default_backend"
     r"|(API|BACKEND|UPSTREAM|SERVICE)_(URL|HOST|ADDR)"
@@ -71,6 +74,11 @@ class ContainerSettings:
             if _BACKEND.search(line) and not any(is_from_secret or host in line for host in ignored_hosts):
                 return True
         return False
+
+
+def names_object_storage(text: str) -> bool:
+    """Return whether settings or a host name point to object storage, such as an S3 bucket."""
+    return bool(_OBJECT_STORAGE.search(text))
 
 
 def read_settings(pod_spec: Json, container: Json, read_data: ReadData) -> ContainerSettings:

@@ -1,0 +1,149 @@
+"""The guard for data in pods refuses when it cannot look, and knows about uploads and node-local volumes."""
+
+from __future__ import annotations
+
+import os
+import subprocess
+
+import pytest
+
+from holdfast.clusters.existing import ExistingProvider
+from holdfast.commands.profile_check.check import check
+from holdfast.commands.profile_check.fault_plan.listing import add_fault_list
+from holdfast.kube import ApiError, Cluster, Unreachable
+from holdfast.kube.errors import Forbidden
+from holdfast.kube.execution import ExecResult
+from holdfast.scenario.guards.pod_data.scan import parse_scan, scan_command
+from support.tests.discovery.arrangements import NS
+from support.tests.scenario.test_pod_data import (
+    CLAIM,
+    EMPTY_DIR,
+    POD,
+    SQLITE,
+    fault,
+    findings,
+    install,
+    profile,
+    refusal,
+)
+
+NO_SHELL = ApiError(500, "command did not run", 'exec: "sh": executable file not found in $PATH')
+HOST_PATH = {"hostPath": {"path": "/srv/books"}}
+POSTGRES = [{"name": "DATABASE_URL", "value": "postgres://db/books"}]
+UPLOAD = {"actions": {"attaches a cover": {"post": "/covers", "files": {"cover": {"name": "a.txt", "text": "a"}}}}}
+
+
+def running(monkeypatch, answer, path="/app/uploads", volume=EMPTY_DIR, **settings):
+    """Install a website with a volume at this path, whose container answers each command with `answer`."""
+
+    def execute(_cluster, _namespace, _pod, command, **_):
+        if isinstance(answer, Exception):
+            raise answer
+        return ExecResult(answer, "", 0)
+
+    api = install(volume, **settings)
+    pod = api.get("pods", POD, NS)
+    if volume:
+        pod["spec"]["volumes"] = [{"name": "extra", **volume}]
+        pod["spec"]["containers"][0]["volumeMounts"] = [{"name": "extra", "mountPath": path}]
+    pod["status"]["containerStatuses"] = [{"name": "books", "started": True}]
+    monkeypatch.setattr(Cluster, "exec", execute)
+    monkeypatch.setattr("holdfast.scenario.guards.pod_data.guard.attach_caveat", lambda _: None)
+    return api
+
+
+def plan_of_shutdown(api, **keys):
+    """Return the last line that `profile check` prints about the fault that deletes a pod."""
+    platform = ExistingProvider([], "")
+    checked = check(api.cluster(), platform, "books.yaml", profile(**keys))
+    lines = [line.strip() for line in add_fault_list(checked, platform, "no observer").lines()]
+    return lines[lines.index("WB-102: a pod of the website is shut down") + 2]
+
+
+@pytest.mark.parametrize(
+    ("answer", "keys"),
+    [
+        (NO_SHELL, {}),
+        ("", {}),
+        (Forbidden(403, "Forbidden", "cannot create pods/exec"), {}),
+        (Unreachable(0, "command timed out", ""), {}),
+        ("empty /app/uploads", {"lacks": {"exec": "Forbidden by policy."}}),
+    ],
+    ids=["no shell", "no output", "denied", "timeout", "lacks.exec"],
+)
+def test_a_data_folder_that_cannot_be_searched_keeps_its_pod(monkeypatch, answer, keys):
+    api = running(monkeypatch, answer)
+    assert "/app/uploads cannot be searched" in refusal(api, **keys)
+    assert plan_of_shutdown(api, **keys) == "not injected, because of [unsearched-data-folder]"
+    assert not refusal(api, fault("processes-killed"), **keys)
+    assert not refusal(api, workload={"stateless": "It holds only thumbnails."}, **keys)
+
+
+@pytest.mark.parametrize("path", ["/tmp", "/var/run", "/var/cache/app", "/var/lib/nginx", "/data/tmp", "/srv/www"])
+def test_a_distroless_pod_with_scratch_space_is_not_refused(monkeypatch, path):
+    api = running(monkeypatch, NO_SHELL, path)
+    assert not refusal(api)
+    assert "not injected" not in plan_of_shutdown(api)
+
+
+def test_a_folder_under_var_lib_must_be_searched(monkeypatch):
+    assert "cannot be searched" in refusal(running(monkeypatch, NO_SHELL, "/var/lib/books"))
+
+
+def test_a_data_folder_that_is_seen_to_be_empty_is_only_a_warning(monkeypatch):
+    api = running(monkeypatch, "empty /app/uploads")
+    assert not refusal(api)
+    assert "/app/uploads is an emptyDir" in findings(api)["ephemeral-volume"]
+
+
+@pytest.mark.parametrize(("image", "is_refused"), [("books-php:1", True), ("elastic/filebeat:8", False)])
+def test_the_data_folder_of_a_second_container_counts_unless_it_ships_logs(monkeypatch, image, is_refused):
+    api = running(monkeypatch, "filled /app/uploads", image=image)
+    api.get("pods", POD, NS)["spec"]["containers"].insert(0, {"name": "proxy"})
+    assert bool(refusal(api, workload={"container": "proxy"})) is is_refused
+
+
+def test_a_host_path_is_persistent_only_for_a_pod_that_is_pinned_to_its_node(monkeypatch):
+    api = running(monkeypatch, NO_SHELL, "/data", HOST_PATH, command=SQLITE)
+    assert "left behind if the pod moves to another node" in refusal(api)
+    assert not refusal(api, fault("processes-killed"))
+    spec = api.get("pods", POD, NS)["spec"]
+    spec["nodeSelector"] = {"kubernetes.io/hostname": "node-1"}
+    assert not refusal(api)
+
+    del spec["nodeSelector"]  # a DaemonSet pins its pods, though its template does not
+    terms = [{"matchFields": [{"key": "metadata.name", "operator": "In", "values": ["node-1"]}]}]
+    spec["affinity"] = {
+        "nodeAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": {"nodeSelectorTerms": terms}}
+    }
+    assert not refusal(api)
+    assert "not injected" not in plan_of_shutdown(api)
+
+
+def test_a_website_that_takes_uploads_needs_a_place_for_them(monkeypatch):
+    api = running(monkeypatch, NO_SHELL, volume=None, env=POSTGRES)
+    assert "a journey uploads files to library" in refusal(api, fault("processes-killed"), site=UPLOAD)
+    assert plan_of_shutdown(api, site=UPLOAD) == "not injected, because of [uploads-in-container]"
+    assert not refusal(api)
+    assert not refusal(api, site=UPLOAD, workload={"stateless": "Covers are kept in the database."})
+    assert not refusal(install(CLAIM, env=POSTGRES), site=UPLOAD)
+    assert not refusal(install(env=[*POSTGRES, {"name": "AWS_STORAGE_BUCKET_NAME", "value": "covers"}]), site=UPLOAD)
+    assert not refusal(install(env=POSTGRES, securityContext={"readOnlyRootFilesystem": True}), site=UPLOAD)
+
+
+@pytest.mark.parametrize(("folder", "is_refused"), [("/app/uploads/", True), ("/tmp/uploads/", False)])
+def test_uploads_outside_any_volume_are_protected_without_a_journey(monkeypatch, folder, is_refused):
+    api = running(monkeypatch, f"changed {folder}\nend of scan", volume=None)
+    assert (f"{folder} holds new files" in refusal(api, fault("processes-killed"))) is is_refused
+
+
+@pytest.mark.process
+def test_a_real_shell_reports_folders_with_new_uploads_but_no_name_in_them(tmp_path):
+    for name in ("app/uploads/maria/passport.jpg", "app/static/media/logo.png", "app/media/from-image.png", "started"):
+        (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
+        (tmp_path / name).write_text("content")
+    os.utime(tmp_path / "started", (2000, 2000))
+    os.utime(tmp_path / "app/media/from-image.png", (1000, 1000))
+    command = scan_command([str(tmp_path)], [], f"{tmp_path}/started")
+    output = subprocess.run(command, capture_output=True, text=True, check=True).stdout
+    assert parse_scan(output) == {f"{tmp_path}/app/uploads/": True}
