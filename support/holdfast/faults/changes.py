@@ -6,6 +6,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import Any, Literal
 
+from holdfast.base.errors import Skipped
 from holdfast.faults.intents import ByPatch
 from holdfast.faults.janitor_agent.restoring import value_at
 from holdfast.kube import ApiError, Json
@@ -14,6 +15,8 @@ from holdfast.kube.client import Cluster
 
 FlatFields = dict[tuple[str, ...], Any]  # the values of a nested structure, by path
 _REVERTING_ACCOUNTS = "this account and the ServiceAccount holdfast/janitor"
+_KYVERNO_API = "kyverno.io/v1"
+_NO_ANSWER = (0, 429, 500, 502, 503, 504)  # statuses with which admission control has decided nothing
 
 
 @dataclass(slots=True)
@@ -62,7 +65,8 @@ class SpecChange:
     ) -> None:
         """Try the change and its revert as dry runs. Raise NotAdmitted if admission control would deny either.
 
-        A policy that is newer than the object may deny the object's original state.
+        A policy that is newer than the object may deny the object's original state. Under Kyverno, raise Skipped
+        if that cannot be ruled out.
         """
         description = f"this change of {self.name}, or its revert"
         new_spec = {self.spec_key: self.new_value}
@@ -73,6 +77,10 @@ class SpecChange:
             dry.patch(self.kind, self.name, {"spec": {self.spec_key: self.original}}, self.namespace)
         # Kyverno tolerates an existing violation, such as `:latest`, until a change fixes it. Then a revert is denied.
         if not dry.allowed("create", self.kind, self.namespace):
+            permission = f"create {self.kind} in {self.namespace}"
+            self._skip_under_kyverno(
+                dry, f"that takes a dry run, for which this account must be allowed to {permission}"
+            )
             return
         original_denial = self._denial_on_create(dry, {})
         if original_denial:
@@ -95,8 +103,17 @@ class SpecChange:
                 self.kind, {"metadata": metadata, "spec": self.original_object["spec"] | spec_overrides}, self.namespace
             )
         except ApiError as error:
-            return denial_message(error)
+            denial = denial_message(error)
+            if not denial and error.status in _NO_ANSWER:
+                self._skip_under_kyverno(dry, f"the dry run failed ({error})")
+            return denial
         return ""
+
+    def _skip_under_kyverno(self, dry: Cluster, why_unproved: str) -> None:
+        if dry.serves(_KYVERNO_API):
+            raise Skipped(
+                f"holdfast cannot prove that Kyverno would let it revert a change of {self.name}: {why_unproved}"
+            )
 
     def read(self, cluster: Cluster) -> Json:
         """Fetch the current state of the changed object."""
