@@ -16,6 +16,7 @@ from holdfast.findings import rules
 from holdfast.findings.finding import Finding
 from holdfast.profiles import Profile
 from holdfast.profiles.stores import StoreSection
+from holdfast.scenario.guards.failover_managers import detect_unsafe_manager
 
 
 def findings_by_entry(namespace: Namespace, profile: Profile) -> dict[str, list[Finding]]:
@@ -146,11 +147,22 @@ def _findings_for_entry(component: DiscoveredComponent | None, entry: object) ->
     The entry may name a failover manager that discovery does not recognise, which cancels the no-failover finding.
     It may also omit an endpoint, which adds a finding.
     """
+    unsafe_manager = _unsafe_manager_findings(component, entry) if isinstance(entry, StoreSection) else []
     if component is None:
-        return []
+        return unsafe_manager
     findings = [
         finding
         for finding in component.findings
         if not (finding.rule is rules.NO_FAILOVER and getattr(entry, "failover", None))
     ]
-    return [*findings, *unmeasured_endpoint_findings(component, entry)]
+    return [*findings, *unsafe_manager, *unmeasured_endpoint_findings(component, entry)]
+
+
+def _unsafe_manager_findings(component: DiscoveredComponent | None, store: StoreSection) -> list[Finding]:
+    """Return a finding if the profile or the manifests show a failover manager that is known to lose data."""
+    if store.min_pods < 2:
+        return []
+    clues = [str(getattr(store, "failover_by", ""))]
+    if component and component.covers:
+        clues += [str(component.entry.get("failover_by", "")), component.covers[0].owner]
+    return detect_unsafe_manager(clues)

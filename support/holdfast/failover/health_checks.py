@@ -22,6 +22,7 @@ from holdfast.profiles.stores import NO_PODS
 from holdfast.report.attach import attach_text
 from holdfast.report.caveats import attach_caveat
 from holdfast.scenario.guards import safety
+from holdfast.scenario.guards.failover_managers import SECOND_PRIMARY
 from holdfast.scenario.guards.safety import MEMBER_QUERY_TIMEOUT_S
 from holdfast.scenario.injection.injector import not_injected_clause
 from holdfast.scenario.judging.blame import suggested_fixes
@@ -140,7 +141,8 @@ def require_safe_settings(world: World, store: BaseStore, whom: str = "the prima
     """
 
     def poll(deadline: Deadline) -> Sequence[str]:
-        return store.findings(deadline, Stops.PRIMARY)
+        # That finding is about the manager's record elsewhere, and proves nothing about these settings.
+        return [finding for finding in store.findings(deadline, Stops.PRIMARY) if finding.rule is not SECOND_PRIMARY]
 
     reason = f"Confirmed data can be lost if {whom} fails"
     try:
