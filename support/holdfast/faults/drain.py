@@ -25,7 +25,7 @@ from holdfast.kube.admission import ignoring_deferral, raise_only_denials
 from holdfast.kube.errors import Conflict
 from holdfast.kube.lookups import find
 from holdfast.kube.owned import apply_owned
-from holdfast.kube.rbac import Permission, find_missing_permissions, is_cluster_admin
+from holdfast.kube.rbac import Permission, is_cluster_admin
 from holdfast.kube.references import describe_all, reference_to, resolve
 from holdfast.kube.workloads import is_finished, is_schedulable
 from holdfast.observer.install import NAMESPACE, RESTRICTED
@@ -50,15 +50,12 @@ def drain_permissions(namespace: str | None) -> list[Permission]:
 
 
 def why_no_drain(cluster: Cluster, profile: Profile) -> str:
-    """Return why the profile or the account's RBAC permissions rule out a drain, or "" if they allow it."""
+    """Return why the profile rules out a drain, or "" if it allows one."""
+    del cluster
     if limitation := profile.unmet_need("evict") or profile.unmet_need("destructive"):
         return limitation
     permissions = drain_permissions(None if profile.allow.drain else profile.home_namespace)
-    if missing_opt_in := why_not_allowed(permissions, profile.allow):
-        return missing_opt_in
-    if missing := find_missing_permissions(cluster, permissions):
-        return f"this account may not {missing[0]}, which a drain needs: `holdfast rights` prints the roles to grant"
-    return ""
+    return why_not_allowed(permissions, profile.allow)
 
 
 def uncordon_account_manifests() -> list[Json]:

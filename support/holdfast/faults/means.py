@@ -21,7 +21,7 @@ class Consent:
 
     key: str
     skipped: str  # what `holdfast profile check` prints without the opt-in
-    # Returns which opt-in or RBAC permission is missing, or an empty string.
+    # Returns which opt-in is missing, or an empty string.
     why_lacking: Callable[[Cluster, Profile], str]
 
 

@@ -36,12 +36,14 @@ _GROUP_BY_TAG = {
     "needs.metrics": "metrics",
     "needs.network_policies": "fences",
     "needs.own.clusters": "clusters",
+    "needs.node_agent": "node_agent",
+    "needs.drain": "drains",
     "needs.node_power": "machines",
     "needs.node_network": "machines",
 }
-# Granted together with `faults`, but optional: without them, only the scenarios that need them are skipped.
+# Granted together with `faults`, but required only for the scenarios that use them.
 _WITH_FAULTS = ("crashes", "rollouts", "drains", "node_agent", "uninstall")
-# These change things cluster-wide: printed only with `allow.namespaces`, and an account without them skips.
+# These change things cluster-wide, so they are printed and required only with `allow.namespaces`.
 CLUSTER_WIDE_GROUPS = ("fences", "clusters")
 _WITHOUT_OPT_IN = (BASE_GROUP, "metrics")  # the only groups for another namespace in which no fault is allowed
 NODE_AGENT_PERMISSION = Permission("create", "pods", NAMESPACE, "exec")  # only the node agent needs it
@@ -163,7 +165,7 @@ def require_permissions(cluster: Cluster, profile: Profile, groups: Iterable[str
     """Raise Refusal, with the missing permissions, if the account lacks any in these permission groups."""
     if is_cluster_admin(cluster):
         return
-    required = permissions_in_groups(profile, (group for group in groups if group not in CLUSTER_WIDE_GROUPS))
+    required = permissions_in_groups(profile, groups)
     missing = [str(permission) for permission in find_missing_permissions(cluster, required)]
     if missing:
         more = f" and {len(missing) - _MAX_LISTED} more" if len(missing) > _MAX_LISTED else ""
@@ -175,14 +177,19 @@ def require_permissions(cluster: Cluster, profile: Profile, groups: Iterable[str
 
 
 def why_not_permitted(cluster: Cluster, profile: Profile, group: str) -> str:
-    """Return a skip reason if the account lacks a permission of a cluster-wide permission group, or ""."""
-    if is_cluster_admin(cluster):
+    """Return a skip reason if the account lacks a permission of a cluster-wide permission group, or "".
+
+    With `allow.namespaces` nothing is skipped, because the run requires these permissions at its start.
+    """
+    if profile.allow.namespaces or is_cluster_admin(cluster):
         return ""
     opted_in = profile.model_copy(update={"allow": profile.allow.model_copy(update={"namespaces": "asked"})})
     if not (missing := find_missing_permissions(cluster, permissions_in_groups(opted_in, [group]))):
         return ""
-    opt_in_hint = "" if profile.allow.namespaces else " if the profile has `allow: {namespaces: ...}`"
-    return f"this account may not {missing[0]} in the whole cluster: `holdfast rights` prints the roles{opt_in_hint}"
+    return (
+        f"this account may not {missing[0]} in the whole cluster: `holdfast rights` prints the roles "
+        "if the profile has `allow: {namespaces: ...}`"
+    )
 
 
 def manifest(needed: Iterable[tuple[Profile, Iterable[str]]], user: str = "", *, privileged: bool = False) -> str:

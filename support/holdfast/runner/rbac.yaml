@@ -98,14 +98,14 @@ crashes:  # printed with `faults`. Without it, only crashes that need an ephemer
     create: [pods/exec]
     patch: [pods/ephemeralcontainers]
 
-drains:  # printed with `faults`, as is the account of the Job that uncordons. Without it, only drains are skipped
+drains:  # printed with `faults`, as is the account of the Job that uncordons. Required for drains
   nodes:
     get patch: [nodes]
   all_pods:
     list: [pods]
     create: [pods/eviction]
 
-node_agent:  # printed with `faults`, and the namespace then admits privileged pods. Without it, only its faults are skipped
+node_agent:  # printed with `faults`, and the namespace then admits privileged pods. Required for its faults
   agent:
     get create: [pods/exec]
   api_addresses:  # to cut a database off from the API

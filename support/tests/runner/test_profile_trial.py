@@ -153,11 +153,13 @@ def workspace(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[mock.
             yield installing
 
 
-@pytest.mark.parametrize(("words", "why"), [([], "no room"), (["--read-only"], "--read-only")])
-def test_read_only_installs_nothing(
-    workspace: mock.Mock, capsys: pytest.CaptureFixture[str], words: list[str], why: str
+@pytest.mark.parametrize(
+    ("words", "why", "code"), [([], "no room", ExitCode.PLATFORM_FAILED), (["--read-only"], "--read-only", ExitCode.OK)]
+)
+def test_an_observer_that_cannot_start_fails_the_check_but_read_only_installs_none(
+    workspace: mock.Mock, capsys: pytest.CaptureFixture[str], words: list[str], why: str, code: ExitCode
 ) -> None:
-    assert cli.main(["profile", "check", "own.yaml", *words]) == ExitCode.OK
+    assert cli.main(["profile", "check", "own.yaml", *words]) == code
     assert f"ports and pages were not tested: {why}." in capsys.readouterr().out
     assert workspace.called == (not words)
 

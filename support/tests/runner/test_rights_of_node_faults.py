@@ -1,4 +1,4 @@
-"""Drains and the node agent get the rights that the profile allows, and an account without them only skips."""
+"""Drains and the node agent get the rights that the profile allows, and an account without them is refused."""
 
 from __future__ import annotations
 
@@ -7,6 +7,7 @@ from typing import Any
 import pytest
 import yaml
 
+from holdfast.base.errors import ExitCode, Refusal
 from holdfast.faults import drain
 from holdfast.faults.node_agent.fault import NODE_AGENT_PERMISSIONS
 from holdfast.kube.kinds import kind_of
@@ -98,14 +99,25 @@ def lacking(tags: str, denied: set[str] = frozenset(), machines: bool = False, z
     return NeedsChecker(cluster.as_cluster(), platform, profile(**more)).why_unmet(asked)
 
 
-def test_an_old_account_is_accepted_and_skips_only_what_needs_new_permissions() -> None:
+@pytest.mark.parametrize(
+    ("need", "allow", "missing"),
+    [
+        ("node_agent", AGENT, "create pods/exec in holdfast"),
+        ("drain", CORDON, "patch nodes"),
+        ("drain", EVERYBODY, "create pods/eviction"),
+    ],
+)
+def test_an_opt_in_without_its_permission_stops_the_run(need: str, allow: dict[str, str], missing: str) -> None:
     cluster = FakeJobCluster()
     cluster.denied = NEW
-    tags = [{"disruptive", "needs.drain"}, {"destructive", "needs.node_agent", "needs.node_loss", "needs.zones"}]
-    rbac.require_permissions(cluster.as_cluster(), profile(allow=AGENT | EVERYBODY), rbac.groups_for_tags(tags))
-    assert "may not patch nodes, which a drain needs: `holdfast rights`" in lacking("drain", NEW, allow=CORDON)
-    assert "may not create pods/exec in holdfast: `holdfast rights`" in lacking("node_agent", NEW, allow=AGENT)
-    assert lacking("node_power node_loss", NEW, machines=True) == ""
+    groups = rbac.groups_for_tags([{"disruptive", f"needs.{need}"}])
+    with pytest.raises(Refusal, match=f"may not .*{missing}") as refusal:
+        rbac.require_permissions(cluster.as_cluster(), profile(allow=allow), groups)
+    assert refusal.value.exit_code == ExitCode.MISSING_RIGHT
+    assert lacking(need, NEW, allow=allow) == ""  # so `profile check` plans the scenario, and requires the same
+
+    rbac.require_permissions(cluster.as_cluster(), profile(), groups)
+    rbac.require_permissions(cluster.as_cluster(), profile(allow=allow), rbac.groups_for_tags([{"disruptive"}]))
 
 
 @pytest.mark.parametrize(
@@ -115,8 +127,6 @@ def test_an_old_account_is_accepted_and_skips_only_what_needs_new_permissions() 
         ("node_agent", {"allow": AGENT}, ""),
         ("drain", {"allow": AGENT}, "allow: {cordon: ...}"),
         ("drain", {"allow": EVERYBODY}, ""),
-        ("drain", {"denied": {"create pods/eviction"}, "allow": CORDON}, ""),
-        ("drain", {"denied": {"create pods/eviction"}, "allow": EVERYBODY}, "may not create pods/eviction"),
         ("drain", {"lacks": {"evict": "it is shared"}}, "it is shared"),
         ("drain", {"lacks": {"destructive": "it is shared"}}, "it is shared"),
         ("node_power", {"allow": AGENT}, "cannot make nodes fail"),

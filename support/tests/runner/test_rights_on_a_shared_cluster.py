@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 import yaml
 
-from holdfast.base.errors import Skipped
+from holdfast.base.errors import Refusal, Skipped
 from holdfast.base.paths import examples_dir, shipped_dir
 from holdfast.commands.rights import is_privileged_for_others
 from holdfast.observer.probe_pods import ProbePods
@@ -89,16 +89,16 @@ def test_the_janitors_role_for_nodes_is_printed_since_the_account_cannot_make_it
 @pytest.mark.parametrize(
     ("need", "more"), [("network_policies", {}), ("own.clusters", {"own": {"clusters": True}})], ids=["", "clusters"]
 )
-@pytest.mark.parametrize("allowed", [False, True])
-def test_an_account_that_cannot_create_namespaces_is_accepted_and_skips(need: str, more: Any, allowed: bool) -> None:
-    cluster, more = FakeJobCluster(), more | {"allow": {"namespaces": "a test"} if allowed else {}}
+def test_an_account_that_cannot_create_namespaces_skips_unless_the_profile_opts_in(need: str, more: Any) -> None:
+    cluster = FakeJobCluster()
     cluster.denied = {"create namespaces", "patch namespaces", "create clusterroles", "patch clusterroles"}
-    rbac.require_permissions(
-        cluster.as_cluster(), profile(**more), rbac.groups_for_tags([{f"needs.{need}", "needs.node_power"}])
-    )
+    groups = rbac.groups_for_tags([{f"needs.{need}", "needs.node_power"}])
+    rbac.require_permissions(cluster.as_cluster(), profile(**more), groups)
+    with pytest.raises(Refusal, match="may not create namespaces"):
+        rbac.require_permissions(cluster.as_cluster(), profile(**more, allow={"namespaces": "a test"}), groups)
     why = lacking(need, cluster.denied, **more)
     assert "may not create namespaces in the whole cluster: `holdfast rights` prints" in why
-    assert ("allow: {namespaces: ...}" in why) is not allowed
+    assert "allow: {namespaces: ...}" in why
     with pytest.raises(Skipped, match="may not create namespaces"):
         ProbePods(
             cluster.as_cluster(), "run", lambda *_: pytest.fail("nothing is to be removed"), ObserverSection()

@@ -87,13 +87,14 @@ class ProfileCheckResult:
     findings: Mapping[str, Sequence[Finding]] = field(default_factory=dict)  # by profile entry
     namespace_objects: Namespace | None = None  # the objects in which the findings were detected
     unreachable: Sequence[str] = ()  # the stores whose `writes_to` names an endpoint that does not exist
+    observer_error: str = ""  # why the observer did not start, if that was tried
 
     @property
     def exit_code(self) -> int:
         """The exit code of the command.
 
-        It is non-zero if the cluster differs from the profile, a permission is missing, no scenario would run, or all
-        targeted pods are on cordoned nodes.
+        It is non-zero if the cluster differs from the profile, a permission is missing, no scenario would run, the
+        observer cannot start, or all targeted pods are on cordoned nodes.
         """
         if self.differences:
             return ExitCode.USAGE
@@ -101,6 +102,8 @@ class ProfileCheckResult:
             return ExitCode.MISSING_RIGHT
         if not self.runnable:
             return ExitCode.NOTHING_RUN
+        if self.observer_error:
+            return ExitCode.PLATFORM_FAILED
         return ExitCode.UNSAFE_TARGET if self.cordoned else ExitCode.OK
 
     def lines(self) -> Iterator[str]:
@@ -118,6 +121,8 @@ class ProfileCheckResult:
             yield f"The system is scaled to zero. To start it, run `{self.wake_command}`."
         yield from _titled_list("Different from the profile:", self.differences)
         yield from self.connection_lines
+        if self.observer_error and not any(self.observer_error in line for line in self.connection_lines):
+            yield f"The observer did not start: {self.observer_error}."
         allowed = self.profile.allow.data_loss if self.profile else {}
         running: set[str] = set()
         for _, tags in self.runnable:

@@ -19,7 +19,7 @@ from holdfast.faults.intents import Remedy
 from holdfast.faults.node_agent.job import ArmedJob, agent_pod_settings
 from holdfast.faults.proof import FaultFailed, wait_for_evidence
 from holdfast.kube import ApiError, Cluster, Json
-from holdfast.kube.rbac import Permission, find_missing_permissions
+from holdfast.kube.rbac import Permission
 from holdfast.kube.references import describe_all, resolve
 from holdfast.observer.install import NAMESPACE
 from holdfast.profiles import Profile
@@ -41,13 +41,12 @@ R = TypeVar("R")
 
 
 def why_no_agent(cluster: Cluster, profile: Profile) -> str:
-    """Return why the profile or the account's RBAC permissions rule out the node agent, or "" if they allow it."""
+    """Return why the profile rules out the node agent, or "" if it allows it."""
+    del cluster
     if not profile.allow.node_agent:
         return (
             "it needs the node agent, a privileged pod, which the profile does not allow (`allow: {node_agent: ...}`)"
         )
-    if missing := find_missing_permissions(cluster, NODE_AGENT_PERMISSIONS):
-        return f"it needs the node agent, and this account may not {missing[0]}: `holdfast rights` prints the roles"
     return ""
 
 
