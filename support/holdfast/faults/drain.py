@@ -22,6 +22,7 @@ from holdfast.faults.proof import FaultFailed, wait_for_evidence
 from holdfast.faults.stop import Stopped
 from holdfast.kube import ApiError, Cluster, Json, NotFound
 from holdfast.kube.admission import ignoring_deferral, raise_only_denials
+from holdfast.kube.data_mounts import eviction_may_erase_data
 from holdfast.kube.errors import Conflict
 from holdfast.kube.lookups import find
 from holdfast.kube.owned import apply_owned
@@ -68,7 +69,8 @@ def pods_to_evict(
 ) -> list[Json]:
     """Return the pods that a drain of the node evicts: the `system_pods`, as named from `namespace`.
 
-    With `all_teams`, also return every other pod that a controller would recreate, except holdfast's own.
+    With `all_teams`, also return every other pod that a controller would recreate, except holdfast's own and those
+    that may keep data on an ephemeral volume: the opt-in for a drain does not name their data.
     """
 
     def should_evict(pod: Json) -> bool:
@@ -79,7 +81,7 @@ def pods_to_evict(
         pod_namespace = metadata.get("namespace", namespace)
         if reference_to(pod_namespace, metadata["name"], namespace) in system_pods:
             return True
-        return all_teams and bool(controllers) and pod_namespace != NAMESPACE
+        return all_teams and bool(controllers) and pod_namespace != NAMESPACE and not eviction_may_erase_data(pod)
 
     pods = _list_pods(cluster, node, _drained_namespaces(namespace, system_pods, all_teams=all_teams))
     return [pod for pod in pods if pod["spec"].get("nodeName") == node and should_evict(pod)]

@@ -87,6 +87,18 @@ def test_which_pods_are_evicted(cluster: Any, everybody: bool, others: list[str]
     assert cluster.get("pods", "site-0", "team")
 
 
+@pytest.mark.parametrize(("path", "is_evicted"), [("/app/uploads", False), ("/tmp", True)])
+def test_another_teams_pod_stays_if_its_data_would_go_with_it(cluster: Any, path: str, is_evicted: bool) -> None:
+    pod = cluster.get("pods", "theirs", "team")
+    pod["spec"]["volumes"] = [{"name": "extra", "emptyDir": {}}]
+    pod["spec"]["containers"] = [{"name": "app", "volumeMounts": [{"name": "extra", "mountPath": path}]}]
+    cluster.put("pods", pod, "team")
+    fault = begun(cluster, everybody=True)
+    await_end_of_asking()
+    assert ("theirs" in cluster.evicted()) is is_evicted
+    assert fault.emptied_at
+
+
 def test_the_job_is_armed_before_the_cordon_and_removed_after_it_is_lifted(cluster: Any) -> None:
     fault = begun(cluster, pods=["db-0"])
     ((name, job),) = cluster.jobs.items()

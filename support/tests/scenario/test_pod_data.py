@@ -20,10 +20,10 @@ from holdfast.faults.releases import RolloutFault
 from holdfast.faults.sizes import ReplicasSet
 from holdfast.findings.printing import ordered_changes
 from holdfast.kube import Cluster, Unreachable
+from holdfast.kube.data_mounts import is_meant_for_data
 from holdfast.kube.execution import ExecResult
 from holdfast.profiles import Profile
 from holdfast.profiles.live import complete_from_cluster
-from holdfast.scenario.guards.pod_data.data_folders import is_meant_for_data
 from holdfast.scenario.guards.pod_data.guard import restart_erases_store
 from holdfast.scenario.guards.pod_data.scan import parse_scan, scan_command
 from holdfast.scenario.guards.pod_data.settings import read_settings

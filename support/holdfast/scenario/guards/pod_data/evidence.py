@@ -9,17 +9,12 @@ from enum import Enum
 
 from holdfast.findings.finding import Finding, Rule, Stops
 from holdfast.kube import Cluster, Json
+from holdfast.kube.data_mounts import TEMPORARY_FOLDER, is_meant_for_data, may_hold_data
 from holdfast.kube.meshes import containers_without_sidecars
 from holdfast.kube.workloads import mount_containing
 from holdfast.profiles import Profile
 from holdfast.profiles.website import Web
-from holdfast.scenario.guards.pod_data.data_folders import (
-    TEMPORARY_FOLDER,
-    filled_folders_command,
-    is_meant_for_data,
-    may_hold_data,
-    parse_filled_folders,
-)
+from holdfast.scenario.guards.pod_data.data_folders import filled_folders_command, parse_filled_folders
 from holdfast.scenario.guards.pod_data.scan import exec_output, parse_scan, scan_command
 from holdfast.scenario.guards.pod_data.settings import ContainerSettings, ReadData, names_object_storage, read_settings
 
