@@ -92,6 +92,8 @@ def check(echo: Echo, *, offline: bool, read_only: bool = False, full: bool = Fa
             observer: Observer | str = "--read-only" if read_only else "a run could not start"
         else:
             observer = try_install_observer(cluster, target.platform, profile)
+            if isinstance(observer, str):
+                checked = replace(checked, observer_error=observer)
         checked = add_connection_results(checked, cluster, target.platform, observer)
         dry = dry_runs_for(checked, cluster, target.platform)
         checked = skip_if_agents_denied(checked, dry, observer if isinstance(observer, str) else "")
