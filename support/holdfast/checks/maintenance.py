@@ -90,7 +90,7 @@ def avoid_drained_observers(world: World, hits: Iterable[Hit]) -> None:
         observer.avoided = ()
     with contextlib.suppress(Exception):  # the scenario's steps meet the same trouble, and report it
         drains = [hit for hit in hits if hit.means is means.DRAIN and hit.whom is not Whom.WORKER_NODES]
-        if drains and not why_no_drain(system.cluster, system.profile):
+        if drains and not why_no_drain(system.profile):
             system.observer.avoided = [_node_to_drain(system, hit) for hit in drains]
 
 
@@ -152,7 +152,7 @@ def drain_website_node(world: World) -> Incident:
 
 
 def _skip_unless_drain_allowed(world: World) -> None:
-    if reason := why_no_drain(world.installation.cluster, world.installation.profile):
+    if reason := why_no_drain(world.installation.profile):
         raise Skipped(reason)
 
 

@@ -141,7 +141,7 @@ def drain_in_turn(world: World) -> RollingDrain:
     The nodes are chosen once, at the start. Following the evicted pods could reach every node of a shared cluster.
     """
     system = world.installation
-    if reason := why_no_drain(system.cluster, system.profile):
+    if reason := why_no_drain(system.profile):
         raise Skipped(reason)
     injector(world)  # waits until all pods are ready
     nodes = nodes_to_drain(system)

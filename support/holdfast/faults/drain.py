@@ -50,9 +50,8 @@ def drain_permissions(namespace: str | None) -> list[Permission]:
     ]
 
 
-def why_no_drain(cluster: Cluster, profile: Profile) -> str:
+def why_no_drain(profile: Profile) -> str:
     """Return why the profile rules out a drain, or "" if it allows one."""
-    del cluster
     if limitation := profile.unmet_need("evict") or profile.unmet_need("destructive"):
         return limitation
     permissions = drain_permissions(None if profile.allow.drain else profile.home_namespace)

@@ -11,7 +11,6 @@ from dataclasses import dataclass
 from holdfast.faults.drain import why_no_drain
 from holdfast.faults.guards import LOAD_FAULT_KIND
 from holdfast.faults.node_agent.fault import why_no_agent
-from holdfast.kube import Cluster
 from holdfast.profiles import Profile
 
 
@@ -22,7 +21,7 @@ class Consent:
     key: str
     skipped: str  # what `holdfast profile check` prints without the opt-in
     # Returns which opt-in is missing, or an empty string.
-    why_lacking: Callable[[Cluster, Profile], str]
+    why_lacking: Callable[[Profile], str]
 
 
 NODE_AGENT = Consent("allow.node_agent", "skipped: no node agent", why_no_agent)

@@ -85,7 +85,7 @@ class NeedsChecker:
             "node_network": self._why_no_node_faults,
             "node_loss": self._why_no_node_loss,
             "node_agent": self._why_no_node_agent,
-            "drain": lambda: self._cached("drain", lambda: why_no_drain(self._cluster, self._profile)),
+            "drain": lambda: why_no_drain(self._profile),
             "zones": lambda: why_no_zones(self._nodes),
             "metrics": lambda: self._cached("metrics", self._why_no_metrics),
             "ingress": self._why_no_ingress,
@@ -155,7 +155,7 @@ class NeedsChecker:
 
     def _why_no_node_agent(self) -> str:
         """Return why the node agent cannot be used, or "" if it can."""
-        return self._cached("agent", lambda: why_no_agent(self._cluster, self._profile))
+        return why_no_agent(self._profile)
 
     def _why_no_metrics(self) -> str:
         """Return a skip reason if no metrics API is registered, or "".

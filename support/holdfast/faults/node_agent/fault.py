@@ -40,9 +40,8 @@ T = TypeVar("T")
 R = TypeVar("R")
 
 
-def why_no_agent(cluster: Cluster, profile: Profile) -> str:
+def why_no_agent(profile: Profile) -> str:
     """Return why the profile rules out the node agent, or "" if it allows it."""
-    del cluster
     if not profile.allow.node_agent:
         return (
             "it needs the node agent, a privileged pod, which the profile does not allow (`allow: {node_agent: ...}`)"

@@ -147,7 +147,7 @@ def full_volume(seconds: float) -> FaultFactory:
         system = workload.system
         target = workload.place(pods[0])
         folder = _volume_path(workload, pods[0])
-        if why_no_agent(system.cluster, system.profile):
+        if why_no_agent(system.profile):
             return VolumeFull(target, folder, seconds)
         return VolumesFilled(job_settings(system), system.namespace, [target.pod], seconds, target.container, folder)
 
@@ -172,7 +172,7 @@ def why_out_of_range(percent: float = 100.0, late: float = 0.0, seconds: float =
 
 def job_settings(system: InstallationView) -> JobSettings:
     """Return the settings for the node agent's Jobs. Raise Skipped if the agent may not run."""
-    if reason := why_no_agent(system.cluster, system.profile):
+    if reason := why_no_agent(system.profile):
         raise Skipped(reason)
     return JobSettings(system.run, system.profile.observer)
 

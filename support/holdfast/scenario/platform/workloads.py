@@ -129,7 +129,7 @@ class Workload:
         """Build the fault that freezes these pods: by SIGSTOP, or by the node agent if no shell can send that."""
         system = self.system
         containers = [self.place(pod) for pod in pods]
-        agent_may_run = not why_no_agent(system.cluster, system.profile)
+        agent_may_run = not why_no_agent(system.profile)
         if agent_may_run and not self._can_send_sigstop(containers):
             settings = JobSettings(system.run, system.profile.observer)
             pod_names = [pod.name for pod in pods]

@@ -57,11 +57,11 @@ def partition_application(world: World, seconds: float) -> Failover:
     incident, system = prepare_failover(world, DATABASE), world.installation
     application, database = system.the(Workload, system.application), system.database
     pods, members = application.ready_pods(), database.ready_pods()
-    if not why_no_agent(system.cluster, system.profile):
+    if not why_no_agent(system.profile):
         partition = disturbances.cut_off(database.name, seconds)(application, pods)
         return incident.strike(partition, incident.budget("takeover"))
     if database.system.namespace != system.namespace:  # the NetworkPolicies there are another team's
-        raise Skipped(f"the database is in another namespace, so {why_no_agent(system.cluster, system.profile)}")
+        raise Skipped(f"the database is in another namespace, so {why_no_agent(system.profile)}")
     addresses = ", ".join(f"'{pod.ip}'" for pod in pods)
     query = f"SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE host(client_addr) IN ({addresses})"  # noqa: S608 (addresses from the cluster)
     psql = ["psql", "--no-psqlrc", "--host=/run/postgresql", "--username=postgres", f"--command={query}"]

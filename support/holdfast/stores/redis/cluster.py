@@ -318,7 +318,7 @@ class Redis(RespWorkload, Store, EstimatesTakeover, RemovesTestData):
         If their processes cannot be frozen, fall back to CLIENT PAUSE. In Cluster mode, raise Skipped instead, because
         CLIENT PAUSE leaves the cluster bus running.
         """
-        if why_no_agent(self.system.cluster, self.system.profile):
+        if why_no_agent(self.system.profile):
             for pod in pods:
                 if reason := why_cannot_freeze(self.system.cluster, self.place(pod), self.processes):
                     if self.entry.cluster:

@@ -231,7 +231,7 @@ def _why_servers_cannot_freeze(cluster: Cluster, profile: Profile) -> str:
 
     This affects only Cluster mode, because any other Redis can fall back to CLIENT PAUSE.
     """
-    if not why_no_agent(cluster, profile):
+    if not why_no_agent(profile):
         return ""
     for name, entry in profile.section(CACHE).items():
         namespace = profile.namespace_of(name)

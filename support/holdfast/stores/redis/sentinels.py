@@ -89,7 +89,7 @@ class Sentinels(RespWorkload):
         pod = next((candidate for candidate in reversed(self.ready_pods()) if candidate.uid != master.uid), None)
         if pod is None:
             raise Unknown("there is no Sentinel to stop, because none is ready outside the master's pod")
-        lacks_node_agent = why_no_agent(system.cluster, system.profile)
+        lacks_node_agent = why_no_agent(system.profile)
         if lacks_node_agent and (reason := why_cannot_freeze(system.cluster, self.place(pod), self.processes)):
             raise Skipped(f"a single Sentinel cannot be stopped: {reason}")
         return self.freeze_fault([pod], seconds), pod
@@ -219,7 +219,7 @@ def _can_be_scaled(cluster: Cluster, namespace: str, redis: RedisSection) -> boo
 
 def why_no_sentinel_can_stop(cluster: Cluster, profile: Profile) -> str:
     """Return why no Sentinel can be stopped without also stopping a Redis server, or an empty string if one can."""
-    if not why_no_agent(cluster, profile):
+    if not why_no_agent(profile):
         return ""
     for name, redis in profile.section(CACHE).items():
         namespace = profile.namespace_of(name)

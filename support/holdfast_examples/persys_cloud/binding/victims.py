@@ -195,7 +195,7 @@ def _partition_server(world: World, seconds: float, *, both_ways: bool) -> None:
     schedulers = [scheduler.ip for scheduler in cloud.parts.ready_pods(SCHEDULER)]
     port = cloud.profile.entry(AGENT).port
     outward = [cloud.profile.entry(SCHEDULER).port] if both_ways else []
-    if why_no_agent(cloud.cluster, cloud.profile):
+    if why_no_agent(cloud.profile):
         inward = [(address, port) for address in schedulers]
         _inject_fault(world, PacketsDropped(_engine_container(cloud, pod), inward, outward, seconds), [])
         return

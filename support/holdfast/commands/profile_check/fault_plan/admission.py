@@ -51,7 +51,7 @@ class Admission:
             dry_runs.deletion(pod.name)
         elif hit.means is means.EVICT:
             dry_runs.eviction(pod.name)
-        elif hit.means is means.DRAIN and not why_no_drain(self._system.cluster, self._system.profile):
+        elif hit.means is means.DRAIN and not why_no_drain(self._system.profile):
             dry_runs.drain(pod.node, pod.name)
         elif hit.means is means.PARTITION:
             dry_runs.network_policies()

@@ -50,7 +50,6 @@ class Mechanisms:
         self._system = system
         self._platform = platform or system
         self._cache: dict[tuple[Means, str], str] = {}
-        self._opt_ins: dict[Consent, bool] = {}
         self._admission = Admission(system, dry)
         self.denied: dict[Hit, str] = {}  # why a run would skip it
         self.caveats: dict[str, None] = {}  # an ordered set of warnings that only a run can confirm
@@ -221,10 +220,7 @@ class Mechanisms:
         return _EPHEMERAL
 
     def _has_opt_in(self, consent: Consent) -> bool:
-        """Return whether the profile and the cluster allow the faults that need this opt-in."""
-        if consent not in self._opt_ins:
-            self._opt_ins[consent] = not consent.why_lacking(self._system.cluster, self._system.profile)
-        return self._opt_ins[consent]
+        return not consent.why_lacking(self._system.profile)
 
     @cached_property
     def _may_add_ephemeral_containers(self) -> bool:

@@ -70,7 +70,7 @@ class NodeTargets:
                 drained.update(self._candidates(hit))
         nodes = sorted(drained)
         cluster, namespace = self._system.cluster, self._system.namespace
-        if not nodes or why_no_drain(cluster, self._system.profile):
+        if not nodes or why_no_drain(self._system.profile):
             return []
         checked_nodes, lines = nodes[: None if self._targets.full else _MAX_LOCATIONS], [neighbours.CORDON_WARNING]
         try:
