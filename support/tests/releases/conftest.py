@@ -39,7 +39,7 @@ def old(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory
     return unpack(request.param, tmp_path_factory.mktemp("release") / request.param)
 
 
-@pytest.fixture(params=["c1a437c", "15a9604", "16cc32e4", "92e8eda2"])
+@pytest.fixture(params=["c1a437c", "15a9604", "16cc32e4", "92e8eda2", "c32943d3"])
 def release(request: pytest.FixtureRequest, tmp_path: Path) -> Path:
     """The files of each earlier release, with what it has stored."""
     return unpack(request.param, tmp_path / request.param)

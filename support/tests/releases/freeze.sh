@@ -24,3 +24,6 @@ freeze 16cc32e4 features steps environment.py pyproject.toml support/tests/contr
 freeze 92e8eda2 features steps environment.py pyproject.toml support/tests/controls/features reports/latest selections.json \
     support/plugins/etcd support/docs/extending.md support/holdfast/init/template 'support/holdfast_examples/*/binding' \
     'support/holdfast_examples/*/profile*' 'support/holdfast_examples/setups/*/profile.yaml' support/holdfast/plugin
+# TEAM names a workspace with real runs, which test_data_of_a_team.py describes. It must be called `team`.
+freeze c32943d3 features reports/latest 'support/holdfast_examples/*/profile*' \
+    'support/holdfast_examples/setups/*/profile.yaml' "-C ${TEAM:-.}/.. team"

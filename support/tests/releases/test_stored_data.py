@@ -182,7 +182,7 @@ def test_the_exports_of_92e8eda2_keep_their_keys_and_series(tmp_path: Path) -> N
     assert [name for name in series if name not in (tmp_path / RUN / "metrics.prom").read_text()] == []
 
 
-@pytest.mark.parametrize("name", ["16cc32e4", "92e8eda2"])
+@pytest.mark.parametrize("name", ["16cc32e4", "92e8eda2", "c32943d3"])
 def test_a_later_run_is_compared_with_the_stored_outcomes(name: str, tmp_path: Path) -> None:
     (unpack(name, tmp_path) / "holdfast.yaml").touch()
     stored = json.loads((tmp_path / "reports/latest/outcomes.json").read_text())["scenarios"]
