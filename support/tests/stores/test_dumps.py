@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import gzip
 import os
+import re
 import shutil
 import subprocess
 import tempfile
@@ -54,6 +55,7 @@ class Server:
         login = {"PGUSER": "holdfast_restore", "PGPASSWORD": "secret", "PGDATABASE": "shop", "PGPORT": str(self.port)}
         places = {"WORK": str(work), "SOCKETS": str(work), "PGHOST": str(work), "EMPTY": EMPTY.name}
         self.variables = {"PATH": os.environ["PATH"], "MAJOR": self.major, "ENCODING": "UTF8", **places, **login}
+        self.variables["CREATE_ROLES"] = "CREATE ROLE owner SUPERUSER; CREATE ROLE clerk SUPERUSER;"
 
     def start(self, command: str) -> subprocess.Popen[str]:
         script = SCRIPT.replace("listen_addresses=*", "listen_addresses=").replace("initdb --", "made_once --")
@@ -100,7 +102,8 @@ def dumps() -> dict[str, bytes]:
         (live.work / "dump.sql").write_text(
             f"""CREATE ROLE owner; CREATE TABLE orders (id serial PRIMARY KEY, who text);
             INSERT INTO orders (who) SELECT '{ROW} ' || md5(n::text) FROM generate_series(1, 2000) n;
-            ALTER TABLE orders OWNER TO owner; GRANT SELECT ON orders TO PUBLIC;"""
+            ALTER TABLE orders OWNER TO owner; GRANT SELECT ON orders TO PUBLIC;
+            GRANT INSERT ON orders TO clerk; CREATE POLICY own ON orders TO clerk USING (who = user);"""
         )
         assert live.load() == ""
         with live.serving():
@@ -141,6 +144,7 @@ def test_a_complete_dump_is_restored(dumps: dict[str, bytes], tmp_path: Path, fo
         assert copy.load() == ""
         with copy.serving() as connection:
             assert connection.execute("SELECT count(*) FROM orders").fetchone() == (2000,)
+            assert connection.execute("SELECT roles::text FROM pg_policies").fetchall() == [("{clerk}",)]
             assert connection.execute("SHOW max_worker_processes").fetchone() == ("0",)
     assert (tmp_path / "nightly.pgdump").stat().st_mtime == ENDED
 
@@ -182,6 +186,22 @@ def test_a_row_that_does_not_load_is_counted_and_never_quoted(dumps: dict[str, b
         assert copy.load() == (
             "holdfast-dump fails: the dump does not load: 1 of its statements fail, first COPY with SQLSTATE 22P02\n"
         )
+
+
+@pytest.mark.servers
+@pytest.mark.parametrize(
+    ("statement", "expected"),
+    [
+        ("CREATE POLICY own ON orders USING (gone = 1)", "fails: .* first CREATE POLICY with SQLSTATE 42703"),
+        ("GRANT SELECT ON gone TO clerk", "fails: .* first GRANT with SQLSTATE 42P01"),
+        ("GRANT SELECT ON orders TO gone", "unknown: .* a role that the live server no longer has"),
+        ("GRANT gone TO clerk; GRANT ALL ON TABLESPACE gone TO clerk", "^$"),
+    ],
+)
+def test_privileges_and_policies_that_do_not_load_are_reported(statement: str, expected: str) -> None:
+    with new_server() as copy:
+        (copy.work / "dump.sql").write_text(f"CREATE TABLE orders (id int);\n{statement};\n")
+        assert re.search(expected, copy.load())
 
 
 @pytest.mark.process
@@ -236,7 +256,7 @@ def way_over(api: Api, *claims: str) -> DumpRestore:
     api.put("cronjobs", "dump", HOME, spec={"jobTemplate": {"spec": {"template": {"spec": pod}}}})
     api.put("persistentvolumeclaims", "dumps", HOME)
     database = MagicMock(**{"account.database": "shop", "entry.restore.rto_s": 600})
-    database.writer_sql.ask.return_value = [{"major": 15, "encoding": "UTF8"}]
+    database.writer_sql.ask.return_value = [{"major": 15, "encoding": "UTF8", "create_roles": ""}]
     database.system = MagicMock(cluster=api.cluster(), namespace=HOME, **{"parts.pod_objects.return_value": []})
     database.system.profile.observer = ObserverSection()
     return DumpRestore(database, DumpSection(cronjob="dump"))

@@ -53,6 +53,7 @@ class Shop:
         self.job_time = time.time()
         self.members.run("pg_dump", "-Fc", "-t", "orders*", "-f", "orders.dump", self.members.socket("app"))
         self.members.run("pg_restore", "-d", self.members.socket("postgres"), "orders.dump")
+        self.members.execute(GRANT, database="postgres")  # the reader of a restored dump may read everything
 
     def run_job_on_old_data(self) -> None:
         self.job_time = time.time()
@@ -79,7 +80,7 @@ def shop(members: PostgresServers, tmp_path: Path, monkeypatch: pytest.MonkeyPat
     monkeypatch.setattr(freshness, "_CLOCK_SKEW_S", 0.0)  # there is only one clock here
     yield Shop(members, members.scenario(tmp_path).installation.observer)
     for database in ("app", "postgres"):
-        members.execute("DROP TABLE IF EXISTS orders CASCADE", database=database)
+        members.execute("DROP TABLE IF EXISTS orders, orders_1 CASCADE", database=database)
 
 
 @pytest.mark.parametrize(
@@ -150,15 +151,39 @@ HEALTHY = {
 
 
 @pytest.mark.parametrize("case", HEALTHY)
-def test_a_healthy_backup_passes_and_its_age_is_marked_as_inferred(shop: Shop, case: str) -> None:
+def test_a_healthy_backup_is_not_suspected_and_its_age_is_marked_as_inferred(shop: Shop, case: str) -> None:
     before, after, during_drill = HEALTHY[case]
     shop.run(ORDERS, *before)
     shop.dump()
     shop.run(*after)
     restored = shop.drill(during_drill)
     assert [table.name for table in restored.comparisons] == ["public.orders"]
-    assert restored.judge(RPO_S) is None
+    assert restored.shortfalls == []
     assert restored.age_inferred_from == "the time of the backup's Job"
+
+
+@pytest.mark.parametrize(
+    ("before", "after"),
+    [(insert(100, "9 days"), insert(5)), (insert(100, "9 days"), "SELECT 1"), (insert(100, "1 hour"), "SELECT 1")],
+    ids=["written to since", "idle for days", "idle for an hour"],
+)
+def test_a_backup_that_only_its_job_dates_passes_only_with_dated_rows(shop: Shop, before: str, after: str) -> None:
+    shop.run(ORDERS, before)
+    shop.dump()
+    shop.run(after)
+    error = shop.drill().judge(RPO_S)
+    assert isinstance(error, Unknown)
+    assert "SELECT" in error.explanation.remedies[0]
+    shop.run(GRANT)
+    assert shop.drill().judge(RPO_S) is None
+
+
+def test_a_table_that_receives_no_rows_does_not_vouch_for_one_that_cannot_be_read(shop: Shop) -> None:
+    shop.run(ORDERS, GRANT, insert(100, "9 days"), "CREATE TABLE orders_1 AS SELECT generate_series(1, 1000) AS id")
+    shop.dump()
+    shop.run("INSERT INTO orders_1 SELECT generate_series(1, 30)")
+    shop.run_job_on_old_data()
+    assert isinstance(shop.drill(tables=["orders", "orders_1"]).judge(RPO_S), Unknown)
 
 
 def test_test_writes_in_the_copy_measure_its_age_whatever_was_loaded_since(shop: Shop) -> None:
@@ -170,7 +195,7 @@ def test_test_writes_in_the_copy_measure_its_age_whatever_was_loaded_since(shop:
     assert restored.age_inferred_from == ""
 
 
-@pytest.mark.parametrize(("rows", "verdict"), [(0, Broken), (100, Unknown), (5000, type(None))])
+@pytest.mark.parametrize(("rows", "verdict"), [(0, Broken), (100, Unknown), (5000, Unknown)])
 def test_the_rows_of_child_tables_count_for_their_parent(shop: Shop, rows: int, verdict: type) -> None:
     shop.run(ORDERS, "CREATE TABLE orders_1 () INHERITS (orders)", insert(rows).replace("orders", "orders_1"))
     shop.dump()
@@ -178,11 +203,12 @@ def test_the_rows_of_child_tables_count_for_their_parent(shop: Shop, rows: int, 
     shop.run_job_on_old_data()
     restored = shop.drill()
     assert isinstance(restored.judge(RPO_S), verdict)
+    assert bool(restored.shortfalls) == (rows == 100)
     assert restored.live.named == {"orders": True}
 
 
 def test_a_lock_on_another_table_does_not_prevent_the_verdict(shop: Shop) -> None:
-    shop.run(ORDERS, insert(100), "CREATE TABLE reports AS SELECT 1 AS total")
+    shop.run(ORDERS, GRANT, insert(100), "CREATE TABLE reports AS SELECT 1 AS total")
     shop.dump()
     try:
         with psycopg.connect(shop.members.socket("app")) as migration:
@@ -193,7 +219,7 @@ def test_a_lock_on_another_table_does_not_prevent_the_verdict(shop: Shop) -> Non
 
 
 def test_a_named_unlogged_table_is_found_in_the_copy(shop: Shop) -> None:
-    shop.run(ORDERS.replace("TABLE", "UNLOGGED TABLE"), insert(100))
+    shop.run(ORDERS.replace("TABLE", "UNLOGGED TABLE"), GRANT, insert(100))
     shop.dump()
     assert shop.drill().judge(RPO_S) is None
     shop.members.execute("TRUNCATE orders", database="postgres")

@@ -97,6 +97,8 @@ def test_a_backup_older_than_the_writes_is_judged_by_its_time_and_contents() -> 
         cycle=LossWindow(600, rules.RARE_BACKUP.found("every 10 minutes")),
     )
     assert old.judge(900) is None
+    by_job = replace(old, pin=ArchiveState("the dump", taken=datetime.now(UTC)))
+    assert "no row in it shows" in str(by_job.judge(900))
     assert isinstance(replace(old, estimated_backup_age=None).judge(900), Unknown)
     assert isinstance(replace(old, live=nothing, copy=nothing, tables=[]).judge(900), Unknown)
 

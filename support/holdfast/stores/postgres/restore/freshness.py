@@ -52,6 +52,7 @@ class TableComparison:
     rows_since_analysis: int = 0
     readable: bool = False
     first_missing: MissingRow | None = None
+    newest_in_copy_at: float | None = None  # None if the dates of its rows could not be compared
 
     def __str__(self) -> str:
         if not self.live_rows:
@@ -102,6 +103,19 @@ def find_shortfalls(
             evidence = f"{row_counts}, and nothing shows that the missing rows were inserted after the backup"
             shortfalls.append(Shortfall(table, evidence))
     return sorted(shortfalls, key=lambda shortfall: -shortfall.proven_age)
+
+
+def dates_show_recent_data(tables: Sequence[TableComparison], oldest_allowed: float) -> bool:
+    """Return whether the rows' dates show that a copy without any shortfall is up to date.
+
+    A table that receives no rows shows nothing, unless none of the tables receives any.
+    """
+    for table in tables:
+        if table.first_missing:  # it is no shortfall, so it was written after the backup
+            return True
+        if table.newest_in_copy_at is not None and table.newest_in_copy_at >= oldest_allowed:
+            return True
+    return bool(tables) and all(table.newest_in_copy_at is not None for table in tables)
 
 
 def _was_larger_before(table: TableComparison, backup_at: float) -> bool:

@@ -11,7 +11,12 @@ from holdfast.base.explanation import Advice, Detail, Explanation
 from holdfast.findings.finding import Finding
 from holdfast.scenario.judging.blame import suggested_fixes
 from holdfast.stores.postgres.restore import rules
-from holdfast.stores.postgres.restore.freshness import Shortfall, TableComparison, find_shortfalls
+from holdfast.stores.postgres.restore.freshness import (
+    Shortfall,
+    TableComparison,
+    dates_show_recent_data,
+    find_shortfalls,
+)
 from holdfast.stores.postgres.restore.restore_method import ArchiveState, LossWindow
 from holdfast.stores.postgres.restore.server import TableContents
 from holdfast.verdicts.restore import DurationBounds, RestoreLoss, format_time_span
@@ -73,9 +78,12 @@ class RestoreComparison:
         """What `age` was inferred from; empty if the test writes or the copy's last commit show it."""
         if any(shortfall.proven_age for shortfall in self.shortfalls):
             return "the timestamp of a missing row"
-        if self.pin.taken and not self.pin.claimed and self._backup_age != self.loss.age:
-            return "the time of the backup's Job"
-        return ""
+        return "the time of the backup's Job" if self._is_dated_by_its_job else ""
+
+    @property
+    def _is_dated_by_its_job(self) -> bool:
+        """Whether the backup's age is known only from when its Job ran, which says nothing about the data it read."""
+        return bool(self.pin.taken) and not self.pin.claimed and self._backup_age != self.loss.age
 
     @property
     def _backup_age(self) -> DurationBounds:
@@ -176,6 +184,13 @@ class RestoreComparison:
                     remedies=["Name the tables that it must have in the profile's `tables`."],
                 )
             )
+        if self._is_dated_by_its_job and not dates_show_recent_data(self.comparisons, self.pinned_at - rpo):
+            headline = "The backup is recent, but no row in it shows that its data is recent too."
+            remedy = (
+                "Grant the profile's account SELECT on a table that gets new rows often, and name it in `tables`. "
+                "It needs a timestamp column such as created_at, and an index on that or an integer primary key."
+            )
+            return Unknown(Explanation(headline, observations=[observation], remedies=[remedy]))
         return None
 
     @property

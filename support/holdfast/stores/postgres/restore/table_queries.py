@@ -124,10 +124,10 @@ def compare_tables(
             # So each estimate can be too low, and the higher one counts.
             rows_by_size = live_rows * restored[name].size_bytes // table.size_bytes
             copy_rows = max(restored[name].estimated_rows, rows_by_size)
-        first_missing = None
+        newest_in_copy_at, first_missing = None, None
         if table.readable and restored[name].readable:
-            with suppress(SqlError):  # after a migration or a timeout, the sizes decide
-                first_missing = _first_missing_row(live, copy, name)
+            with suppress(SqlError):  # after a migration or a timeout, the table counts as undated
+                newest_in_copy_at, first_missing = _compare_dates(live, copy, name)
         comparisons.append(
             TableComparison(
                 name=name,
@@ -139,6 +139,7 @@ def compare_tables(
                 rows_since_analysis=table.rows_since_analysis,
                 readable=table.readable,
                 first_missing=first_missing,
+                newest_in_copy_at=newest_in_copy_at,
             )
         )
     return comparisons
@@ -157,26 +158,32 @@ def _count(server: DrillServer, table: TableStatistics, max_bytes: int) -> int |
     return None
 
 
-def _first_missing_row(live: DrillServer, copy: DrillServer, table: str) -> MissingRow | None:
-    """Return the live row that follows the copy's newest one, or None if there is none or nothing dates it."""
+def _compare_dates(live: DrillServer, copy: DrillServer, table: str) -> tuple[float | None, MissingRow | None]:
+    """Return the date of the copy's newest row, and the live row that follows it if there is one.
+
+    Both are None if the dates say nothing about the copy's age.
+    """
     candidates = live.sql.ask(live.address, _DATE_COLUMN, [table], _TIMEOUT_S)
     if not candidates:
-        return None
+        return None, None
     column = candidates[0]
     identifiers = {"table": table, "date": column["date_column"], "sort": column["sort_column"]}
     escaped = {key: identifier.replace("%", "%%") for key, identifier in identifiers.items()}
     newest = copy.sql.ask(copy.address, _NEWEST_ROW.format(**escaped), [1], _TIMEOUT_S)
     if not newest or newest[0]["written_at"] is None:
-        return None
+        return None, None
+    newest_at = float(newest[0]["written_at"])
     following = live.sql.ask(live.address, _NEXT_ROW.format(**escaped), [newest[0]["position"]], _TIMEOUT_S)
-    if not following or following[0]["written_at"] is None:
-        return None
+    if not following:
+        return newest_at, None
+    if following[0]["written_at"] is None:
+        return None, None
     written_at = float(following[0]["written_at"])
     # Concurrent writers date their rows slightly out of order. A much older date is an import's, and says nothing.
-    if written_at < float(newest[0]["written_at"]) - COMMIT_DELAY_S:
-        return None
+    if written_at < newest_at - COMMIT_DELAY_S:
+        return None, None
     newest_live = live.sql.ask(live.address, _NEWEST_ROW.format(**escaped), [1], _TIMEOUT_S)
     newest_live_at = float(newest_live[0]["written_at"] or 0.0) if newest_live else 0.0
-    return MissingRow(
+    return newest_at, MissingRow(
         column["date_column"], written_at, column["set_by_server"], column["has_time_zone"], newest_live_at
     )

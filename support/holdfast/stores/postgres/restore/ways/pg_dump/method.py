@@ -30,7 +30,11 @@ _RULES = {
     courier.TRUNCATED: rules.INCOMPLETE,
     "fails": rules.NOT_RESTORED,
 }
-_VERSION_SQL = "SELECT current_setting('server_version_num')::int / 10000 AS major, getdatabaseencoding() AS encoding"
+# The copy's roles cannot sign in. They are superusers because it lacks their memberships, which a view may depend on.
+_SETTINGS_SQL = """
+SELECT current_setting('server_version_num')::int / 10000 AS major, getdatabaseencoding() AS encoding,
+  string_agg('CREATE ROLE ' || quote_ident(rolname) || ' SUPERUSER;', ' ') AS create_roles
+FROM pg_roles WHERE rolname !~ '^pg_'"""
 _READER_START_S = 300.0  # for the reader to start: an image may be pulled, and a disk attached
 _DEFAULT_SIZE = "10Gi"
 
@@ -147,9 +151,9 @@ class DumpRestore:
         return [body for reference in references if (body := find(self._system.cluster, "secrets", *reference))]
 
     def _live_settings(self) -> dict[str, str]:
-        """Return the live server's major version and encoding, as environment variables for server.sh."""
+        """Return the live server's major version, encoding and roles, as environment variables for server.sh."""
         try:
-            [row] = self._database.writer_sql.ask(self._database.leader_address, _VERSION_SQL)
+            [row] = self._database.writer_sql.ask(self._database.leader_address, _SETTINGS_SQL)
         except SqlError as error:
             raise Unknown(f"the version of the live database cannot be read: {error}") from error
-        return {"MAJOR": str(row["major"]), "ENCODING": str(row["encoding"])}
+        return {"MAJOR": str(row["major"]), "ENCODING": str(row["encoding"]), "CREATE_ROLES": row["create_roles"]}

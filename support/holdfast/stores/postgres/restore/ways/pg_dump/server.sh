@@ -19,9 +19,11 @@ server() {
   exec postgres "$@" -k "$SOCKETS" -c archive_mode=off -c max_logical_replication_workers=0 -c max_worker_processes=0
 }
 
-# Statements whose failure loses no data: the copy lacks the live roles and tablespaces, and has nothing to drop.
-harmless='DROP |SET |GRANT |REVOKE |COMMENT ON |SECURITY LABEL |ALTER DEFAULT PRIVILEGES |ALTER .* (OWNER TO|DROP) '
-harmless="$harmless|(CREATE|ALTER) (ROLE|DATABASE|TABLESPACE|POLICY|USER MAPPING|SUBSCRIPTION) |CREATE SCHEMA "
+# Statements that may fail: the copy has nothing to drop, and lacks what belongs to the live server and not to one of its
+# databases, such as tablespaces, memberships in roles and a provider's own functions.
+harmless='DROP |SET |COMMENT ON |SECURITY LABEL |ALTER .* (OWNER TO|DROP) |CREATE SCHEMA '
+harmless="$harmless|(CREATE|ALTER) (ROLE|DATABASE|TABLESPACE|USER MAPPING|SUBSCRIPTION) "
+harmless="$harmless|GRANT (\"[^\"]*\"|[^ ]+) TO |(GRANT|REVOKE) .* ON (TABLESPACE |DATABASE |PARAMETER |[A-Z]+ .?pg_catalog)"
 
 load() {
   for program in initdb postgres pg_ctl pg_isready psql pg_restore grep sed; do
@@ -37,6 +39,8 @@ load() {
     sleep 1
   done
   echo 'CREATE DATABASE :"name"' | psql -Xq --dbname=postgres --set=name="$PGDATABASE" 2>/dev/null || true
+  # A dump of one database has no roles, but its privileges and policies need them.
+  printf '%s\n' "$CREATE_ROLES" | psql -Xq --dbname=postgres 2>/dev/null || true
 
   status=0
   { if [ -e dump.sql ]; then cat dump.sql; else pg_restore --file=- dump.archive 2>unpacked || : >failed; fi; } |
@@ -58,9 +62,11 @@ load() {
     die unknown "the copy lacks an extension or a locale of the dump; check the profile's \`image\` and \`settings\`"
   elif [ $status != 0 ] && grep -av '^42P04' failures | grep -aq '^..... CREATE DATABASE '; then
     die unknown "the copy lacks the locale or the tablespace of a database of the dump; check the profile's \`image\`"
+  elif [ -s serious ] && ! grep -avqE '^42704 (GRANT|REVOKE|CREATE POLICY|ALTER DEFAULT PRIVILEGES) ' serious; then
+    die unknown "privileges or policies of the dump name a role that the live server no longer has; take a new backup"
   fi
   if [ -s serious ]; then
-    first=$(sed -nE '1s/^(.{5}) (COPY|INSERT|SELECT|(CREATE|ALTER|REFRESH)( [A-Z]+)?)?.*/\2 with SQLSTATE \1/p' serious)
+    first=$(sed -nE '1s/^(.{5}) (COPY|INSERT|SELECT|GRANT|REVOKE|(CREATE|ALTER|REFRESH)( [A-Z]+)?)?.*/\2 with SQLSTATE \1/p' serious)
     die fails "the dump does not load: $(grep -ac '' serious) of its statements fail, first $first"
   fi
   [ $status = 0 ] || die fails "the dump does not load: psql exited with code $status"
