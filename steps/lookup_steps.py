@@ -102,6 +102,12 @@ def its_loss_costs_no_data(context: BehaveContext, store: str = "") -> None:
     health_checks.require_safe_settings(context.world, store_with_primary(context.world, store))
 
 
+@then("the cache is configured to keep its data on disk")
+def cache_keeps_data_on_disk(context: BehaveContext) -> None:
+    """No setting makes a cache server restart without its data. The most recent writes can still be lost."""
+    health_checks.require_safe_settings(context.world, store_with_primary(context.world, "cache"))
+
+
 @then("every server of the {store:Store} is running and up to date", formerly="all of them are there and up to date")
 def servers_are_there(context: BehaveContext, store: str = "") -> None:
     """No member of the store is missing, unresponsive or lagging."""

@@ -25,4 +25,4 @@ Feature: A cache whose primary is cut off or has to move
       Then the node is empty within 5 minutes
       And the cache accepts writes again within 30 seconds
       And the cache is healthy again within 120 seconds
-      And the data that the cache has confirmed is still there
+      And the data that the cache has copied to a replica is still there

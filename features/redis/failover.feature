@@ -1,38 +1,38 @@
 @needs.redis.failover
 Feature: Automatic failover of a cache
 
-  When the primary cache server fails, a replica takes over, and
-  applications can soon save data again. Confirmed data is still
-  there, even after the former primary has come back. Otherwise people
-  are signed out and lose their unfinished work. Where the data is
-  split into shards, each with its own primary, one shard is tested.
+  When the primary cache server fails, a replica takes over, and applications can
+  soon save data again. Data that had reached a replica is still there afterwards.
+  Otherwise people are signed out and lose their unfinished work. The cache confirms
+  a write before it copies it, so the very last writes may be lost, and are counted.
+  Where the data is split into shards, each with its own primary, one shard is tested.
 
-  Rule: Data can be saved again soon after the loss of the primary, and no confirmed data is lost
+  Rule: Data can be saved again soon after the loss of the primary, and no replicated data is lost
 
     Background:
       Given data is being saved in the cache all the time
 
     @failover @RD-102 @RD-104 @critical @disruptive
-    Scenario: The cache accepts writes again and nothing is lost when its primary crashes
+    Scenario: The cache accepts writes again and keeps its replicated data when its primary crashes
       When the primary cache server crashes
       Then the cache accepts writes again within 30 seconds
       And the cache is healthy again within 120 seconds
-      And the data that the cache has confirmed is still there
+      And the data that the cache has copied to a replica is still there
 
     @failover @RD-102 @RD-104 @critical @disruptive
-    Scenario: The cache accepts writes again and nothing is lost when its primary is killed without warning
+    Scenario: The cache accepts writes again and keeps its replicated data when its primary is killed without warning
       When the primary cache server is killed without warning
       Then the cache accepts writes again within 30 seconds
       And the cache is healthy again within 120 seconds
-      And the data that the cache has confirmed is still there
+      And the data that the cache has copied to a replica is still there
 
     @failover @RD-103 @RD-104 @critical @disruptive @needs.redis.freezing
-    Scenario: Another cache server takes over when the primary hangs, and nothing is lost
+    Scenario: Another cache server takes over when the primary hangs, and keeps the replicated data
       When the primary cache server hangs for up to 60 seconds
       Then a new primary cache server is elected within 30 seconds
       And the cache accepts writes again within 30 seconds
       And the cache is healthy again within 60 seconds
-      And the data that the cache has confirmed is still there
+      And the data that the cache has copied to a replica is still there
 
     @failover @RD-106 @disruptive @needs.redis.sentinel @needs.redis.watcher_apart
     Scenario: Another cache server takes over even when a Sentinel is down
@@ -52,12 +52,12 @@ Feature: Automatic failover of a cache
       Then the cache is healthy again within 60 seconds
       And the value is still there
 
-  Rule: After a total outage the cache comes back by itself with all its data
+  Rule: After a total outage the cache comes back by itself with its replicated data
 
     @self-healing @RD-109 @critical @destructive
-    Scenario: The cache is back with all its data after all its pods were killed at the same moment
+    Scenario: The cache is back with its replicated data after all its pods were killed at the same moment
       Given data is being saved in the cache all the time
       When every part of the cache is killed without warning
       Then the cache is healthy again within 120 seconds
       And the cache accepts writes again within 120 seconds
-      And the data that the cache has confirmed is still there
+      And the data that the cache has copied to a replica is still there

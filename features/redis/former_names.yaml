@@ -13,6 +13,7 @@ cut_off_and_maintenance.feature:
     the cache server that is cut off stops confirming writes within 15 seconds: the cache server that is cut off stops confirming data within 15 seconds
     the cache is healthy again within 120 seconds: the cache is complete again within 120 seconds
     the node of the primary cache server is drained: the machine of the leading cache server is emptied for maintenance
+    the data that the cache has copied to a replica is still there: the data that the cache has confirmed is still there
     the node is empty within 5 minutes: the machine is empty within 5 minutes
     the cache accepts writes again within 30 seconds: the cache accepts new data again within 30 seconds
   scenarios:
@@ -22,28 +23,30 @@ cut_off_and_maintenance.feature:
       name: Saving goes on when the machine of the leading cache server is emptied for maintenance
 failover.feature:
   rules:
-    Data can be saved again soon after the loss of the primary, and no confirmed data is lost: Data can be saved again soon after the loss of the leader, and nothing confirmed is lost
+    Data can be saved again soon after the loss of the primary, and no replicated data is lost: Data can be saved again soon after the loss of the leader, and nothing confirmed is lost
+    After a total outage the cache comes back by itself with its replicated data: After a total outage the cache comes back by itself with all its data
     A cache server comes back with all its data: A cache server comes back with everything that it had
   steps:
     the primary cache server crashes: the leading cache server crashes
     the cache accepts writes again within 30 seconds: the cache accepts new data again within 30 seconds
     the cache is healthy again within 120 seconds: the cache is complete again within 120 seconds
     the primary cache server is killed without warning: the leading cache server is killed without warning
+    the data that the cache has copied to a replica is still there: the data that the cache has confirmed is still there
     the primary cache server hangs for up to 60 seconds: the leading cache server stops answering for up to 60 seconds
     a new primary cache server is elected within 30 seconds: another cache server leads within 30 seconds
     the cache is healthy again within 60 seconds: the cache is complete again within 60 seconds
     a Sentinel is stopped for up to 120 seconds: an instance of the cache watcher is stopped for up to 120 seconds
     the cache accepts writes again within 120 seconds: the cache accepts new data again within 120 seconds
   scenarios:
-    The cache accepts writes again and nothing is lost when its primary crashes:
+    The cache accepts writes again and keeps its replicated data when its primary crashes:
       name: The cache accepts new data again and nothing is lost when its leader crashes
-    The cache accepts writes again and nothing is lost when its primary is killed without warning:
+    The cache accepts writes again and keeps its replicated data when its primary is killed without warning:
       name: The cache accepts new data again and nothing is lost when its leader is killed without warning
-    Another cache server takes over when the primary hangs, and nothing is lost:
+    Another cache server takes over when the primary hangs, and keeps the replicated data:
       name: Another cache server takes over when the leader hangs, and nothing is lost
     Another cache server takes over even when a Sentinel is down:
       name: Another cache server takes over even when a watcher is away
-    The cache is back with all its data after all its pods were killed at the same moment:
+    The cache is back with its replicated data after all its pods were killed at the same moment:
       name: One cache server leads again, with all data, after everything was killed at the same moment
 normal_operation.feature:
   feature:
@@ -53,12 +56,12 @@ normal_operation.feature:
   steps:
     the cache has exactly one primary: there is exactly one leader
     every replica of the cache follows the primary: all others copy it
-    the cache is configured to keep all confirmed data when its primary fails: its loss would cost no confirmed data
+    the cache is configured to keep its data on disk: its loss would cost no confirmed data
     no cache server has dropped data because its memory was full: no cache server has thrown anything away for want of memory
   scenarios:
     All cache servers and Sentinels agree on the primary:
       name: All cache servers and watchers name the same leader
-    No confirmed data would be lost in a failure of the primary cache server:
+    The cache would not come back empty after a failure of its primary:
       name: No confirmed data would be lost with the leading cache server
       line: 18
     The cache has enough memory for all its data:
@@ -91,15 +94,18 @@ without_failover.feature:
   feature:
     A cache without failover: A cache that nothing takes over from
   rules:
-    After a crash the cache soon comes back with all confirmed data: After a crash the cache soon comes back with everything that it has confirmed
+    After a crash the cache soon comes back with the data on its disk: After a crash the cache soon comes back with everything that it has confirmed
   steps:
-    the cache is configured to keep all confirmed data when its primary fails: its loss would cost no confirmed data
+    the cache is configured to keep its data on disk: its loss would cost no confirmed data
     the primary cache server crashes: the leading cache server crashes
     the cache accepts writes again within 30 seconds: the cache accepts new data again within 30 seconds
     the cache is healthy again within 120 seconds: the cache is complete again within 120 seconds
     the primary cache server is killed without warning: the leading cache server is killed without warning
+    the data that the cache has saved to disk is still there: the data that the cache has confirmed is still there
   scenarios:
-    The cache is back soon, with all its data, after it crashes -- @1.1:
+    The cache would not come back empty after a crash:
+      name: No confirmed data would be lost in a crash of the cache
+    The cache is back soon, with the data on its disk, after it crashes -- @1.1:
       name: The cache is back soon, with all its data, after it crashes -- @1.1 Ways to lose it
-    The cache is back soon, with all its data, after it is killed without warning -- @1.2:
+    The cache is back soon, with the data on its disk, after it is killed without warning -- @1.2:
       name: The cache is back soon, with all its data, after it is killed without warning -- @1.2 Ways to lose it

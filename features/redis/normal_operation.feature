@@ -14,11 +14,11 @@ Feature: A cache that is ready for the loss of its primary
       And every replica of the cache follows the primary
 
     @failover @RD-104 @RD-105 @smoke @critical @needs.redis.failover
-    Scenario: No confirmed data would be lost in a failure of the primary cache server
+    Scenario: The cache would not come back empty after a failure of its primary
       This scenario changes nothing. When it finds an unsafe setting, holdfast does not
       run the tests that could lose real data.
 
-      Then the cache is configured to keep all confirmed data when its primary fails
+      Then the cache is configured to keep its data on disk
 
     @RD-107
     Scenario: The cache has enough memory for all its data

@@ -59,10 +59,10 @@ requirements:
   title: Every write that a replica has confirmed is still in the cache, even after the old primary has rejoined.
   priority: P0
   evidence: >-
-    every server has an append-only file; a write counts as acknowledged once a replica has it, and is read back from
-    every server afterwards
+    every server has an append-only file; every write is read back from every server afterwards; the loss of one that
+    no replica had acknowledged is counted, but allowed
   limit: none lost, of at least 200 before and 200 after the failure
-  limit_in_words: No confirmed write is lost. At least 200 writes are confirmed before the fault, and 200 after it.
+  limit_in_words: No replicated write is lost. At least 200 writes are replicated before the fault, and 200 after it.
   harm: disruptive
   judged_by: [is healthy again, is still there, is complete again]
   formerly:
@@ -90,7 +90,7 @@ requirements:
   harm: disruptive
 - id: RD-109
   capability: Failover
-  title: After all cache servers and Sentinels fail at once, the cache recovers with one primary and its data.
+  title: After all cache servers and Sentinels fail at once, the cache recovers with one primary and its replicated data.
   priority: P0
   evidence: all servers and Sentinels get SIGKILL together; then checked as in RD-101 and RD-104
   limit: 120 s
@@ -127,7 +127,7 @@ requirements:
 # ------------------------------------------------------------------ Without failover
 - id: RD-108
   capability: Without failover
-  title: A cache without failover responds again within 30 seconds after a crash, and keeps its confirmed writes.
+  title: A cache without failover responds again within 30 seconds after a crash, and keeps the data on its disk.
   priority: P0
   evidence: >-
     there is an append-only file on a volume; the only server, or the primary, gets SIGKILL; clients write as in RD-102

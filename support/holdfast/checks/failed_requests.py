@@ -1,4 +1,4 @@
-"""The promises about failed requests. Each is judged again when confirmed writes turn out to be lost."""
+"""The promises about failed requests."""
 
 from __future__ import annotations
 
@@ -9,7 +9,6 @@ from holdfast.base.expect import expect
 from holdfast.base.matchers import ComplaintMatcher
 from holdfast.checks import served
 from holdfast.checks.served import RequestStatistics
-from holdfast.scenario.judging.lost_writes import judge_again_after_a_loss
 from holdfast.scenario.world import World
 
 
@@ -57,13 +56,5 @@ def _assert_statistics(
     *,
     only_none_failed: bool = False,
 ) -> None:
-    """Apply the matcher to the request statistics now, and again if confirmed writes later turn out to be lost."""
-
-    def check() -> None:
-        statistics = served.collect_statistics(world, only_none_failed=only_none_failed, percent=percent)
-        expect(statistics, matcher, reason(statistics))
-
-    if traffic := world.find_traffic():
-        judge_again_after_a_loss(traffic, check)
-    else:
-        check()
+    statistics = served.collect_statistics(world, only_none_failed=only_none_failed, percent=percent)
+    expect(statistics, matcher, reason(statistics))

@@ -100,7 +100,6 @@ class RollingDrain(LostFailureDomain):
             ]
             rows = [("drained node", result.node)]
             judgement = DowntimeJudgement(self.traffic, limit, endpoints, (), "", self.recovery_budget, rows)
-            judgement = judgement.with_lost_as_failures()
             self.traffic.step_results.conclusions.append(judgement.conclude)
             verdict = replace(judgement.verdict, reason=f"{judgement.verdict.reason} when {result.node} was drained")
             verdicts.append(ExplainedVerdict(verdict, result.causes, judgement.figures()))

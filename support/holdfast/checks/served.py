@@ -68,8 +68,6 @@ class RequestStatistics(AboutTraffic):
     self_inflicted: Collection[tuple[str, int]] = ()  # probe and sequence number of those failures
     low_rate_latency: float = inf  # the usual latency at the lowest rate, if trouble returned when the observer sped up
     unserved: Mapping[str, SuccessGap] = field(default_factory=dict)  # both bounds of `gap`, by endpoint
-    # Counts the same requests again, for when writes have turned out to be lost.
-    recount: Callable[[], RequestStatistics] | None = field(default=None, compare=False, repr=False)
     unobserved: Sequence[UnobservedPeriod] = ()
     missed: int = 0  # the requests that were due while nothing was measured
 
@@ -120,8 +118,6 @@ def collect_statistics(
     if statistics is None:
         statistics = _collect(world, percent, dense_count=only_none_failed)
         world.things.put(statistics)  # the traffic has stopped, so later steps judge the same requests
-    if statistics.recount and world.traffic.step_results.lost_writes:
-        return statistics.recount()
     return statistics
 
 
@@ -172,14 +168,10 @@ def _fault_statistics(incident: Incident) -> RequestStatistics:
     if any(attempt.failed and attempt.end >= since for attempt in attempts):
         causes = [*causes, *incident.blame_known_causes()]
     steady = [attempt for attempt in attempts if attempt.extra != "dense"]
-
-    def count() -> RequestStatistics:
-        statistics = statistics_of(traffic, steady, since, needed, causes)
-        has_dense = len(steady) < len(attempts)
-        with_dense = statistics_of(traffic, attempts, since, needed, causes) if has_dense else statistics
-        return replace(with_gaps(statistics, traffic, since), with_dense=with_dense, recount=count)
-
-    return count()
+    statistics = statistics_of(traffic, steady, since, needed, causes)
+    has_dense = len(steady) < len(attempts)
+    with_dense = statistics_of(traffic, attempts, since, needed, causes) if has_dense else statistics
+    return replace(with_gaps(statistics, traffic, since), with_dense=with_dense)
 
 
 def _has_application(incident: Incident) -> bool:
@@ -230,16 +222,11 @@ def _pod_replacement_statistics(
     if sample_start.by_fault:
         effect = fault_window.measure_window(traffic, attempts, sample_start.since, min(fault_ended, rollback))
 
-    def count() -> RequestStatistics:
-        statistics = statistics_of(traffic, steady, sample_start.since, sample_start.needed, causes, pause)
-        with_dense = None
-        if sample_start.by_fault and len(steady) < len(attempts):
-            with_dense = statistics_of(traffic, attempts, sample_start.since, sample_start.needed, causes, pause)
-        return replace(
-            with_gaps(statistics, traffic, sample_start.since), effect=effect, with_dense=with_dense, recount=count
-        )
-
-    return count()
+    statistics = statistics_of(traffic, steady, sample_start.since, sample_start.needed, causes, pause)
+    with_dense = None
+    if sample_start.by_fault and len(steady) < len(attempts):
+        with_dense = statistics_of(traffic, attempts, sample_start.since, sample_start.needed, causes, pause)
+    return replace(with_gaps(statistics, traffic, sample_start.since), effect=effect, with_dense=with_dense)
 
 
 def _attempts_of_all_groups(traffic: Traffic, journal: Journal) -> list[Attempt]:
@@ -271,7 +258,7 @@ def statistics_of(
 
     def count(selected: Sequence[Attempt], min_requests: int) -> RequestStatistics:
         until = max((attempt.start for attempt in selected), default=since)
-        totals = compute_service_statistics(list(map(traffic.with_final_outcome, selected)), since, until)
+        totals = compute_service_statistics(selected, since, until)
         return RequestStatistics(
             requests=totals.attempts,
             failed=totals.failed,

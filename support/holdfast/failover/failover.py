@@ -9,7 +9,7 @@ from __future__ import annotations
 import contextlib
 import math
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 from typing import Any, Literal, cast
 
 from holdfast.base.errors import Broken, Unknown
@@ -272,11 +272,11 @@ class Failover(Incident):
             return "no member", "none"
         return last.answered_by, str(term_of(last))
 
-    def with_misrouted_as_confirmed(self, attempts: Sequence[Attempt]) -> Sequence[Attempt]:
-        """Return the writes for the data loss check, with those sent to a stale primary marked as confirmed.
+    def unreplicated_writes(self, attempts: Sequence[Attempt]) -> list[Attempt]:
+        """Return the confirmed writes that asynchronous replication may lose, because no replica had them.
 
-        A write that reached no replica may be lost with its primary. But if the former primary accepted it long after
-        another member had taken over, an endpoint sent it to the wrong member. Such a write counts as confirmed.
+        These exclude a write that the former primary accepted long after another member had taken over. Replication is
+        not to blame for its loss: an endpoint sent it to the wrong member.
         """
         takeover = math.inf
         for write in attempts:
@@ -293,11 +293,11 @@ class Failover(Incident):
         for write in attempts:
             misrouted = (
                 _is_write_to_partition(self.partition, write)
-                and write.outcome == "uncopied"
                 and write.answered_by == self.leader.name
                 and write.start >= takeover + _TAKEOVER_PROPAGATION_S
             )
-            writes.append(replace(write, outcome="ok") if misrouted else write)
+            if write.outcome == "uncopied" and not misrouted:
+                writes.append(write)
         return writes
 
     # Waiting for the fault to play out.

@@ -37,7 +37,7 @@ from holdfast.scenario.world import RETRIED_ERRORS, World
 from holdfast.verdicts.attempts import Attempt
 from holdfast.verdicts.checkers import EXACTLY_ONCE, run_checkers
 from holdfast.verdicts.history import Checker, History, ObservedAttempts, ReadBack, Reading
-from holdfast.verdicts.ledger import LedgerVerdict, StoredRow, client_of
+from holdfast.verdicts.ledger import LedgerVerdict, StoredRow, client_of, format_write_id
 from holdfast.verdicts.overlap import OneWriter
 from holdfast.verdicts.unobserved import require_observed
 from holdfast.verdicts.verdict import MIN_SUCCESSES
@@ -46,15 +46,42 @@ _REJOIN_LIMIT_S = 120.0  # a former primary is promised to be back within this t
 _READ_ERRORS = (SqlError, Unknown)  # a read that fails with one of these is tried again
 
 
-def check_confirmed_data(world: World, noun: str = DATABASE) -> Comparison:
-    """Read the scenario's writes back from every replica or queue, and report those that are lost or wrong."""
+def check_confirmed_data(
+    world: World, noun: str = DATABASE, *, may_be_lost: Callable[[Incident], Sequence[Attempt]] | None = None
+) -> Comparison:
+    """Read the scenario's writes back from every replica or queue, and report those that are lost or wrong.
+
+    A step that tolerates some loss, and says so, passes `may_be_lost`. It returns the confirmed writes in question.
+    """
     incident = incident_of(world)
     store = find_any_store(world.installation, noun)
     checkers = tuple(store.checkers)
     if isinstance(store, LedStore):  # a separate step checks such a store for split brain
         checkers = tuple(checker for checker in checkers if not isinstance(checker, OneWriter))
     read = read_stored(incident) if noun == DATABASE else read_everywhere(incident, noun)
+    if may_be_lost:
+        read = _without_writes(read, may_be_lost(incident), incident.fault_started_at)
     return check_read_back(checkers, incident, noun, read)
+
+
+def _without_writes(read: ReadBack, writes: Sequence[Attempt], fault_at: float) -> ReadBack:
+    """Stop counting these confirmed writes as lost. Unreplicated ones are no evidence that replication works either."""
+    ids = {format_write_id(write.probe, write.seq) for write in writes}
+    unreplicated = [write for write in writes if write.outcome == "uncopied"]
+    before_fault = sum(write.end <= fault_at for write in unreplicated)
+    lost_count = max((len(ids.intersection(verdict.lost)) for verdict in read.verdicts), default=0)
+    if lost_count:
+        attach_caveat(f"Confirmed writes that were lost, as the scenario allows: {lost_count}.")
+    verdicts = [
+        replace(
+            verdict,
+            confirmed=verdict.confirmed - len(unreplicated),
+            confirmed_before=verdict.confirmed_before - before_fault,
+            lost=[write_id for write_id in verdict.lost if write_id not in ids],
+        )
+        for verdict in read.verdicts
+    ]
+    return replace(read, verdicts=verdicts)
 
 
 def confirmed_data_phrase(noun: str) -> str:
@@ -253,15 +280,11 @@ def _read_and_compare(incident: Incident, places: Sequence[ReadPlace], probes: S
     traffic = incident.traffic
     incident.stop_all()
     attempts = traffic.attempts(*(probes or traffic.writers))
-    if isinstance(incident, Failover):
-        attempts = list(incident.with_misrouted_as_confirmed(attempts))
     consumers = [probe for probe in traffic.specification.consumers if probe not in traffic.writers]
     if consumers:
         attempts += traffic.attempts(*consumers)
 
     readings = [Reading(place.name, traffic.without_unrecorded_rows(place.read()), place.drains) for place in places]
-    if readings and not readings[0].drained:
-        _warn_of_unreplicated_losses(traffic, attempts, readings[0].rows)
 
     # The attempts of other observers were converted to the main one's clock, which adds the errors of both clocks.
     clock_errors = [traffic.run.clock.uncertainty + run.clock.uncertainty for run in traffic.running_probes.extra_runs]
@@ -269,23 +292,9 @@ def _read_and_compare(incident: Incident, places: Sequence[ReadPlace], probes: S
         [ObservedAttempts(attempts, max(clock_errors, default=0.0))], incident.fault_started_at, traffic.ledger
     )
     read = ReadBack.of(history, readings)
-    attach_writes(read.verdicts)  # the report shows even a loss that the settings allow
+    attach_writes(read.verdicts)  # the report shows even a loss that the step allows
     lost_writes.attach_wrong_writes(read.verdicts)
     return replace(read, verdicts=[incident.without_tolerated_losses(verdict) for verdict in read.verdicts])
-
-
-def _warn_of_unreplicated_losses(traffic: Traffic, attempts: Sequence[Attempt], rows: Sequence[StoredRow]) -> None:
-    """Add a note to the report about lost writes that were never replicated.
-
-    They break no promise, but their clients got a successful response.
-    """
-    unreplicated = {(write.probe, write.seq) for write in attempts if write.outcome == "uncopied"}
-    if not unreplicated:
-        return
-    missing = unreplicated - {row.key for row in rows}
-    for probe, count in Counter(probe for probe, _ in missing).items():
-        title = traffic.all_titles.get(probe, probe)
-        attach_caveat(f"{count} writes ({title}) were accepted before a replica had them, and were lost.")
 
 
 # Judging what was read.

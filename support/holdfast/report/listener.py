@@ -122,7 +122,6 @@ class HoldfastListener(AllureListener):  # type: ignore[misc]
         self.causes: list[str] = []  # from the diagnosis of the platform after the running scenario has failed
         self.meanwhile: list[str] = []  # other events from that diagnosis, which may be unrelated
         self.known_defects: list[str] = []  # of the running scenario's promises
-        self.corrections: list[Callable[[TestResult], None]] = []  # applied to its result; see `EarlierStep`
         self.outages: list[str] = []  # console lines for the most recently finished scenario
         self._description_fragments: list[str] = []  # HTML to append to the running scenario's description
         self._scenario: Any = None  # the running scenario
@@ -166,7 +165,6 @@ class HoldfastListener(AllureListener):  # type: ignore[misc]
         self.causes.clear()
         self.meanwhile.clear()
         self.known_defects.clear()
-        self.corrections.clear()
         self.outages.clear()
         self._scenario, self._config_digest = scenario, ""
         # A scenario that was deselected by tag, name or line number gets no result.
@@ -218,8 +216,6 @@ class HoldfastListener(AllureListener):  # type: ignore[misc]
                 result.descriptionHtml = "\n".join([description_html(result.description), *self._description_fragments])
             advice = getattr(scenario, "advice", {})
             self._apply_outcome(result, _apply_advice(result, outcome, advice))
-            for correct in self.corrections:
-                correct(result)
             self.outages = [outage_console_line(outage) for outage in fault_outages_of(_to_dict(result), results_dir())]
             self.outages += [restore.line for restore in restores_of(_to_dict(result), results_dir())]
             if outcome.status in RED:

@@ -38,7 +38,7 @@ class PublishedOutage:
     another: bool = False  # whether this is an additional outage, apart from the longest
     in_a_row: int = 0  # the number of successes after the last failure
     held: float = 0.0  # the seconds that those successes span
-    lost: int = 0  # writes that were confirmed but lost, and so count as failures
+    lost: int = 0  # only in results before 0.4.0, whose downtime includes this many lost writes
     failed: int | None = None  # the number of failed requests since the fault; None if it was not recorded
     successes_between: int = 0  # between the first failure and the last
     intermittent_s: float = 0.0  # the length of a longer outage, with some successes, around the judged gap

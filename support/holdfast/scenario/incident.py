@@ -171,7 +171,7 @@ class Incident:
             self.traffic.judge_so_far()  # the ledger still needs the writes that follow the end of the fault
 
     def _judge_endpoints(self, limit: float, since: Moment | None, after: str) -> DowntimeJudgement:
-        """Measure the downtime at every endpoint and compare it with the limit. Lost writes count as failures."""
+        """Measure the downtime at every endpoint and compare it with the limit."""
         probes = self.traffic.endpoint_probes
         endpoints = [self.measure_endpoint(probe, limit, since) for probe in probes]
         if since is None:
@@ -180,8 +180,7 @@ class Incident:
         else:
             total_downtimes = [self.measure_endpoint(probe, inf) for probe in probes]  # reported, but without a limit
             after = after or "a later moment"
-        judgement = DowntimeJudgement(self.traffic, limit, endpoints, total_downtimes, after, self.recovery_budget)
-        return judgement.with_lost_as_failures()
+        return DowntimeJudgement(self.traffic, limit, endpoints, total_downtimes, after, self.recovery_budget)
 
     def measure_endpoint(self, probe: str, limit: float, since: Moment | None = None) -> MeasuredEndpoint:
         """Measure and judge the downtime at the endpoint that this probe uses."""
@@ -192,16 +191,10 @@ class Incident:
             verdict = self.decide(measurement, limit)
         else:  # a subclass's stricter rules apply only to a limit that counts from the fault
             verdict = measurement.judge(limit, self.traffic.specification.min_successes)
-
-        def measure_again(corrected: Sequence[Attempt]) -> Measurement:
-            return measure(
-                journal.with_attempts(corrected), probe, self.fault_started_at, self.injected_at, since=since
-            )
-
         finished = [attempt for attempt in journal.attempts(probe) if attempt.finished]
         attempts = [attempt for attempt in finished if journal.warm_up_ended_at <= attempt.start < until]
         title = self.traffic.all_titles.get(probe, probe)
-        return MeasuredEndpoint(title, measurement, verdict, attempts, self.fault_started_at, since, measure_again)
+        return MeasuredEndpoint(title, measurement, verdict, attempts, self.fault_started_at, since)
 
     def measure(self, probe: str, since: Moment | None = None) -> Measurement:
         """Measure the downtime that the named probe (a stream of test requests) saw, optionally only after `since`.

@@ -42,7 +42,7 @@ class Attempt:
         ok        confirmed
         fail      certainly not applied
         info      indeterminate, as after a timeout
-        uncopied  accepted, but not on any replica yet
+        uncopied  confirmed, but not known to be on any replica
         open      still in flight when the journal was read
 
     The fields are the keys of the journal's lines. `holdfast.observer.agent.result` describes those that a probe sets.
@@ -73,10 +73,7 @@ class Attempt:
 
     @property
     def ok(self) -> bool:
-        """Whether the request succeeded for its client, even if no replica has the write yet.
-
-        The check for lost writes is stricter: it counts only the outcome `ok` as confirmed.
-        """
+        """Whether the request succeeded for its client, even if no replica has the write yet."""
         return self.outcome in ("ok", "uncopied")
 
     @property

@@ -162,7 +162,7 @@ _OUTCOME_CODES: Mapping[AttemptOutcome, int] = {
     "ok": _CONFIRMED,
     "fail": _REJECTED,
     "info": _INDETERMINATE,
-    "uncopied": _INDETERMINATE,
+    "uncopied": _CONFIRMED,
     "open": _INDETERMINATE,
 }
 # A record starts with its outcome code, whether it ended before the fault, its layout's index and its checksum's hash.

@@ -33,19 +33,16 @@ def test_a_passing_scenario_shows_each_endpoint_and_its_success_streak(ran):
     assert "| the database crashes: by proxy | 0.85 to 1.15 s | 30 s |" in ran.summary_md
 
 
-def test_promises_that_were_kept_by_lost_writes_are_broken(ran):
-    _, _, outage, rate, _ = ran.by_name["Lost after a kept promise"]["steps"]
-    assert (outage["status"], rate["status"]) == ("failed", "failed")
-    assert "sales: down for 39.85 to 40.15 s (the limit is 30 s)" in outage["statusDetails"]["message"]
-    assert "370 x confirmed, and then lost" in rate["statusDetails"]["message"]
+def test_lost_writes_are_neither_downtime_nor_failed_requests(ran):
+    _, _, outage, rate, loss = ran.by_name["Lost after a kept promise"]["steps"]
+    assert (outage["status"], rate["status"], loss["status"]) == ("passed", "passed", "failed")
     assert "Incident measurements" in [attachment["name"] for attachment in outage["attachments"]]
-    assert "39.85 to 40.15 s, promised 30 s; counting 370 confirmed and then lost" in ran.text
+    assert "39.85" not in ran.text + ran.summary_md
 
 
-def test_the_headline_of_a_failure_gets_the_corrected_downtime(ran):
+def test_the_headline_of_a_failure_keeps_the_measured_downtime(ran):
     message = ran.by_name["Lost after a broken promise"]["statusDetails"]["message"]
-    assert message.startswith("Not served again in time: sales: down for 39.85 to 40.15 s")
-    assert "34.85" not in message + ran.summary_md
+    assert message.startswith("Not served again in time: sales: down for 34.85 to 35.15 s")
 
 
 def test_the_time_without_any_success_is_judged_by_the_published_figure(ran):

@@ -1,7 +1,6 @@
-"""Verdict, table and chart show the same downtime, or none if it is invalid. Lost writes count as failures."""
+"""Verdict, table and chart show the same downtime, or none if it is invalid. Lost writes are not downtime."""
 
 from dataclasses import replace
-from math import inf
 from types import SimpleNamespace
 
 import pytest
@@ -168,17 +167,17 @@ def test_an_error_is_a_failure_on_the_chart_although_its_write_may_be_stored(rep
 
 
 @pytest.mark.parametrize("judged_first", [True, False])
-def test_lost_writes_count_into_the_outage_and_are_marked(report, judged_first):
+def test_lost_writes_are_marked_but_are_not_downtime(report, judged_first):
     incident = crash(attempts(SALES, 3))
     if judged_first:
         incident.judge(30)
     lose(incident, 29.5, 30)
     lose(incident, 33, 49)
     if not judged_first:
-        assert "18.85 to 19.15 s" in incident.judge(30).verdict.reason
+        assert "2.85 to 3.15 s" in incident.judge(30).verdict.reason
     told = report(incident)
-    assert [(format_outage_duration(row), row.lost) for row in told.rows] == [("18.85 to 19.15 s", 160)]
-    assert "18.85 to 19.15 s" in told.timeline.downtimes[0].label
+    assert [(format_outage_duration(row), row.lost) for row in told.rows] == [("2.85 to 3.15 s", 0)]
+    assert "2.85 to 3.15 s" in told.timeline.downtimes[0].label
     assert sum(bucket.lost for bucket in told.timeline.lanes[0].buckets) == 165
 
 
@@ -209,15 +208,11 @@ def test_requests_that_all_hang_are_an_outage():
     assert (seen.lower, seen.upper) == pytest.approx((2.95, 3.1))
 
 
-def test_a_request_that_was_open_at_the_verdict_does_not_fail_when_writes_turn_out_lost(report):
-    sales = attempts(SALES, 5)
-    incident = crash([*sales[:-1], replace(sales[-1], outcome="open", end=inf)])
-    journal = incident.traffic.journal
-    journal.end_reason = ""
-    assert incident.judge(30).verdict.kept
-    journal._attempts[SALES, sales[-1].seq], journal.end_reason = sales[-1], "over"
-    lose(incident, FAULT + 5, FAULT + 7)
-    assert format_outage_duration(report(incident).rows[0]) == "6.85 to 7.15 s"
+def test_a_loss_without_a_failed_request_is_no_outage(report):
+    incident = crash(attempts(SALES))
+    lose(incident, FAULT, FAULT + 9)
+    (row,) = report(incident).rows
+    assert (row.least, row.failed, row.is_pause) == (0, 0, True)
 
 
 @pytest.mark.parametrize(("proxied", "covered"), [((), True), ([SALES], True), (["proxy"], False)])

@@ -145,13 +145,13 @@ def test_the_leader_of_another_partition_has_not_taken_over():
     def write(seq, outcome, key, member):
         return Attempt("producer", seq, seq, seq, seq + 0.1, outcome, answered_by=member, key=key)
 
-    def outcomes(*attempts):
+    def tolerated(*attempts):
         incident = SimpleNamespace(leader=SimpleNamespace(name="log-0"), partition="p0", fault_started_at=0)
-        return [attempt.outcome for attempt in failover.Failover.with_misrouted_as_confirmed(incident, attempts)]
+        return failover.Failover.unreplicated_writes(incident, attempts)
 
     late = [write(8, "uncopied", "p0", "log-0"), write(9, "uncopied", "p2", "log-0")]
-    assert outcomes(write(1, "ok", "p1", "log-1"), *late) == ["ok", "uncopied", "uncopied"]
-    assert outcomes(write(1, "ok", "p0", "log-1"), *late) == ["ok", "ok", "uncopied"]
+    assert tolerated(write(1, "ok", "p1", "log-1"), *late) == late
+    assert tolerated(write(1, "ok", "p0", "log-1"), *late) == late[1:]
 
 
 def test_a_fault_that_needs_a_leader_is_skipped(world):

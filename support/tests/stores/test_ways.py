@@ -9,7 +9,6 @@ from typing import Any
 
 import pytest
 
-from holdfast.failover import ledger
 from holdfast.failover.failover import Failover
 from holdfast.failover.writers import EndpointWriters
 from holdfast.scenario.incident import Incident
@@ -91,29 +90,17 @@ def attempt(probe: str, at: int, outcome: AttemptOutcome, member: str) -> Attemp
     return Attempt(probe, at, at, start=at, end=at + 0.1, outcome=outcome, answered_by=member, checksum="x")
 
 
-def test_a_former_primary_that_goes_on_confirming_loses_writes(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_replication_is_no_excuse_for_a_write_that_went_to_a_former_primary() -> None:
     attempts = [
         attempt("way-2", 11, "uncopied", "old"),  # before the takeover
         attempt("copied", 15, "uncopied", "new"),
         attempt("way-2", 16, "uncopied", "old"),  # before that can be known
         attempt("way-2", 20, "uncopied", "old"),
     ]
-    traffic: Any = SimpleNamespace(
-        run=SimpleNamespace(marks={"before": 10.0}),
-        writers=["copied", "way-2"],
-        attempts=lambda *_: attempts,
-        without_unrecorded_rows=list,
-        specification=SimpleNamespace(consumers=()),
-        ledger="ledger",
-        running_probes=SimpleNamespace(extra_runs=[]),
-        all_titles={"way-2": "through the Service master"},
-    )
+    traffic: Any = SimpleNamespace(run=SimpleNamespace(marks={"before": 10.0}))
     incident: Any = Failover(NOTHING, traffic, SimpleNamespace(name="old"), None)
-    incident.injection, caveats = SimpleNamespace(before="before"), list[str]()
-    monkeypatch.setattr(Failover, "stop_all", lambda _: None)
-    monkeypatch.setattr(ledger, "attach_caveat", caveats.append)
-    assert ledger._read_and_compare(incident, [ledger.ReadPlace("new", list)]).verdicts[0].lost == ["way-2-000020"]
-    assert "2 writes (through the Service master) were accepted before a replica had them, and were lost." in caveats
+    incident.injection = SimpleNamespace(before="before")
+    assert incident.unreplicated_writes(attempts) == attempts[:3]
 
 
 @pytest.mark.parametrize(("other", "watches"), [("new", 2), ("old", 1), ("10.0.0.9", 1)])

@@ -1,4 +1,4 @@
-"""A write that no replica has yet has served its client, but nobody has promised that it survives."""
+"""A write that no replica has yet has served its client, who takes it for confirmed."""
 
 from __future__ import annotations
 
@@ -38,13 +38,12 @@ def test_an_unreplicated_write_does_not_end_a_streak_of_successes() -> None:
 
 
 @pytest.mark.parametrize("survives", [True, False])
-def test_an_unreplicated_write_is_neither_lost_nor_a_phantom(survives: bool) -> None:
+def test_an_unreplicated_write_must_survive_like_any_other(survives: bool) -> None:
     copied, alone = attempts(10), attempts(5, "uncopied", 10)
     verdict = compare_writes(
         [*copied, *alone], stored([*copied, *alone] if survives else copied), "the leader", fault=4.5
     )
-    assert verdict.clean
-    assert verdict.confirmed == 10
+    assert (verdict.confirmed, len(verdict.lost), verdict.phantom) == (15, 0 if survives else 5, [])
 
 
 def test_the_wait_for_a_replica_does_not_count_as_client_latency(

@@ -235,7 +235,7 @@ def _report_wrong_writes(
     lost_names = set(ledger.lost)
     lost = [write for write in traffic.writes_to_compare() if format_write_id(write.probe, write.seq) in lost_names]
     if lost:
-        _count_as_failed(traffic, lost)
+        _mark_as_lost(traffic, lost)
         event = "the change" if isinstance(traffic, JourneyTraffic) and traffic.has_seen_team_change else "the fault"
         when = lost_writes.describe_timing(lost, incident.fault_started_at, incident.impact_ended_at, event)
         example = lost[len(lost) // 2]
@@ -256,8 +256,8 @@ def _with_record_ids(explanation: Explanation, traffic: JourneyTraffic, ledger: 
     )
 
 
-def _count_as_failed(traffic: Traffic, lost: list[Attempt]) -> None:
-    """Make the attempts that sent these lost writes count as failed, from now on."""
+def _mark_as_lost(traffic: Traffic, lost: list[Attempt]) -> None:
+    """Mark the attempts that sent these lost writes, for the timeline."""
     probe_names: set[str] = set()
     for run in traffic.runs:
         probe_names.update(run.journal.rates)

@@ -4,18 +4,17 @@ Clients may reach a service through several endpoints, such as a Service and a c
 measurement and verdict, a `MeasuredEndpoint`. A `DowntimeJudgement` takes the worst of them. The step receives that
 verdict as an `ExplainedVerdict`, and asserts it with `keeps_the_promise`.
 
-The figures are published only when the scenario ends. A later step may find that confirmed writes were lost, and these
-then count as failures, which can make the downtime longer.
+The figures are published only when the scenario ends, because a later step may find that the measurement is invalid.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 from math import inf, isfinite
 
 from holdfast.base.errors import Unknown
-from holdfast.base.explanation import Explanation, complaint_text
+from holdfast.base.explanation import complaint_text
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.report.attach import attach_table
 from holdfast.report.caveats import attach_caveat
@@ -104,44 +103,18 @@ class DowntimeJudgement:
             return inf
         return self.recovery_budget.seconds
 
-    def with_lost_as_failures(self) -> DowntimeJudgement:
-        """Return a copy in which the writes that are known to be lost count as failures."""
-        return replace(
-            self,
-            endpoints=[endpoint.with_lost_as_failures(self.traffic, self.limit) for endpoint in self.endpoints],
-            total_downtimes=[endpoint.with_lost_as_failures(self.traffic, inf) for endpoint in self.total_downtimes],
-        )
-
     def figures(self) -> list[ReportRow]:
         """Return the rows of the report's table about the incident."""
         return [*_downtime_figures(self), *_evidence_figures(self), *self.extra_rows]
 
     def conclude(self) -> ReportedOutages:
-        """Recompute the downtime verdict at the end of the scenario, counting lost writes as failures.
-
-        Attach the result to the step that checked the downtime, and return the outage periods that were reported.
-        """
-        final = self.with_lost_as_failures()
+        """Attach the figures to the step that checked the downtime, and return the outage periods that they cover."""
+        final = self
         if self.traffic.step_results.invalid and final.worst.valid:
             invalid = Verdict("invalid", "a later check showed that the test traffic was not a valid measurement")
             final = replace(final, endpoints=[replace(endpoint, verdict=invalid) for endpoint in final.endpoints])
-        if final.verdict != self.verdict and any(endpoint.lost for endpoint in final.endpoints):
-            self._correct_step(final.verdict)
         with self.step.attaching():
             return _publish(final)
-
-    def _correct_step(self, verdict: Verdict) -> None:
-        """Update the reported result of an earlier step, now that lost writes count towards its downtime."""
-        self.step.reword(self.verdict.reason, verdict.reason)
-        if verdict.kept:
-            return
-        broken = verdict.kind == "broken"
-        outcome = "were not served again in time" if broken else "may not have been served again in time"
-        headline = (
-            "With lost writes counted as failures, "
-            f"{self.traffic.specification.clients_noun} {outcome}: {verdict.reason}."
-        )
-        self.step.revoke_pass(Explanation(headline), broken=broken)
 
 
 def verdict_of(endpoints: Sequence[MeasuredEndpoint]) -> Verdict:
@@ -173,31 +146,11 @@ class MeasuredEndpoint:
     attempts: Sequence[Attempt]
     fault: float
     since: Moment | None = None  # a later moment from which the limit counts
-    measure: Callable[[Sequence[Attempt]], Measurement] | None = None  # repeats the measurement after a loss of writes
-    lost: int = 0  # writes that count as failed although they were confirmed
 
     @property
     def valid(self) -> bool:
         """Whether the measurement is good enough for its bounds to be shown."""
         return self.verdict.kind not in ("invalid", "unknown")
-
-    def with_lost_as_failures(self, traffic: Traffic, limit: float) -> MeasuredEndpoint:
-        """Return this endpoint's downtime and verdict, recomputed with acknowledged but lost writes as failures.
-
-        Writes that finished before the fault stay successes, because they are not part of the outage.
-        """
-        attempts = []
-        newly_lost = 0
-        for attempt in self.attempts:
-            corrected = traffic.with_final_outcome(attempt) if attempt.end > self.fault else attempt
-            attempts.append(corrected)
-            if attempt.ok and not corrected.ok:
-                newly_lost += 1
-        if not newly_lost or not self.valid or self.measure is None:
-            return self
-        measurement = self.measure(attempts)
-        verdict = measurement.judge(limit, needed=0)  # the first verdict has checked the size of the sample
-        return replace(self, measurement=measurement, verdict=verdict, attempts=attempts, lost=self.lost + newly_lost)
 
     @property
     def streak(self) -> tuple[int, float]:
@@ -301,7 +254,6 @@ def _describe_outage(judgement: DowntimeJudgement, endpoint: MeasuredEndpoint) -
         one_of_several=len(judgement.endpoints) > 1,
         in_a_row=streak_length if endpoint.verdict.kept else 0,
         held=streak_seconds,
-        lost=endpoint.lost,
         failed=count_failures_since(endpoint.attempts, endpoint.fault),
     )
 
@@ -338,8 +290,6 @@ def _evidence_figures(judgement: DowntimeJudgement) -> list[ReportRow]:
         ("successes before / after the fault", f"{evidence.confirmed_before} / {evidence.confirmed_after}"),
         ("failed attempts", str(sum(outage.failures for outage in worst.measurement.bounds.outages))),
     ]
-    if worst.lost:
-        figures.append(("of these, confirmed and then lost", str(worst.lost)))
     lateness = f"{evidence.observer_lateness.p99 * 1000:.0f} ms; {evidence.observer_lateness.worst * 1000:.0f} ms"
     figures.append(("observer delay (p99; maximum)", lateness))
     if worst.verdict.kept and worst.measurement.bounds.lower > judgement.budget_s:

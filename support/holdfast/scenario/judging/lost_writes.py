@@ -1,21 +1,16 @@
 """Records and describes the writes that were confirmed and then lost.
 
-Such a write looked like a success when earlier steps judged the downtime or the error rate. Once a read-back has found
-it missing, it counts as a failure, and those steps are judged again at the end of the scenario.
+Its client got a successful response, so a lost write is neither downtime nor a failed request. It has its own figure.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 
-from holdfast.base.errors import Broken, Unknown, explanation_of, full_explanation_of
-from holdfast.base.explanation import Explanation
 from holdfast.report.attach import attach_text
-from holdfast.report.earlier_step import EarlierStep
 from holdfast.report.redaction import redact
 from holdfast.scenario.incident import Incident
 from holdfast.scenario.traffic import Traffic
-from holdfast.scenario.traffic.results import ReportedOutages
 from holdfast.verdicts.attempts import Attempt
 from holdfast.verdicts.ledger import LedgerVerdict, format_write_id
 
@@ -23,7 +18,7 @@ _MAX_RESPONSE_LENGTH = 160
 
 
 def record_lost(traffic: Traffic, lost: Sequence[Attempt]) -> None:
-    """Record these writes as lost, so that outages and error rates count them as failures from now on."""
+    """Record these writes as lost, so that the timeline marks them."""
     traffic.step_results.lost_writes.update((write.probe, write.seq) for write in lost)
 
 
@@ -92,31 +87,3 @@ def describe_response(name: str, write: Attempt, answer: str = "") -> str:
     if responders:
         return f"{name} was confirmed by {' through '.join(responders)} with {response}"
     return f"{name} was confirmed with {response}"
-
-
-def judge_again_after_a_loss(traffic: Traffic, check: Callable[[], None]) -> None:
-    """Run `check` now, and again at the end of the scenario if more writes have turned out to be lost.
-
-    A check that raises Unknown now is not repeated: it stays inconclusive.
-    """
-    step = EarlierStep()
-    lost_so_far = len(traffic.step_results.lost_writes)
-    first_failure: Explanation | None = None
-
-    def check_again() -> ReportedOutages:
-        if len(traffic.step_results.lost_writes) > lost_so_far:
-            try:
-                check()
-            except (Broken, Unknown) as error:
-                step.revoke_pass(explanation_of(error), broken=isinstance(error, Broken))
-                if first_failure is not None:
-                    step.replace_explanation(first_failure, full_explanation_of(error))
-        return {}
-
-    try:
-        check()
-    except Broken as error:
-        first_failure = full_explanation_of(error)
-        traffic.step_results.conclusions.append(check_again)
-        raise
-    traffic.step_results.conclusions.append(check_again)

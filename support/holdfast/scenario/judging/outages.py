@@ -244,7 +244,6 @@ def _describe_gap(
         in_a_row=len(streak_starts),
         held=max(streak_starts) - min(streak_starts) if streak_starts else 0.0,
         failed=None if secondary and failure_count else failure_count,  # the main outage reports the count
-        lost=sum((attempt.probe, attempt.seq) in traffic.step_results.lost_writes for attempt in in_gap),
     )
 
 
@@ -253,17 +252,12 @@ def _final_journal(traffic: Traffic) -> Journal:
 
 
 def _final_attempts(traffic: Traffic, probe: str, since: float) -> list[Attempt]:
-    """Return a probe's attempts as its clients experienced them, with lost writes as failures.
-
-    A lost write that was confirmed before the fault at `since` is not part of the outage, so it stays a success.
-    """
+    """Return a probe's attempts as its clients experienced them."""
     journal = _final_journal(traffic)
-    # Reading an attribute of a Traffic is slow, so do it outside the loop.
-    as_client_sees, with_final_outcome = traffic.as_client_sees, traffic.with_final_outcome
+    as_client_sees = traffic.as_client_sees  # reading an attribute of a Traffic is slow, so not in the loop
     attempts = []
     for recorded in journal.attempts(probe):
         # The warm-up for a second fault ends after the failures of the first, which still belong to the outage.
         if recorded.start >= journal.warm_up_ended_at or recorded.end >= since:
-            attempt = as_client_sees(recorded)
-            attempts.append(with_final_outcome(attempt) if attempt.end > since else attempt)
+            attempts.append(as_client_sees(recorded))
     return attempts

@@ -118,9 +118,8 @@ def _without_long_baseline(traffic: Traffic, attempts: Sequence[Attempt], fault_
     """Leave out the warm-up, and the successes long before both the fault and the first failure."""
     warm_up_ended_at = traffic.run.journal.warm_up_ended_at  # a second fault moves it past the first one's failures
     measured = [attempt for attempt in attempts if attempt.start >= warm_up_ended_at or attempt.end >= fault_at]
-    first_failure_at = next(
-        (attempt.planned for attempt in measured if not traffic.with_final_outcome(attempt).ok), inf
-    )
+    is_lost = traffic.step_results.is_lost
+    first_failure_at = next((attempt.planned for attempt in measured if not attempt.ok or is_lost(attempt)), inf)
     start = min(fault_at, first_failure_at) - _BASELINE_S
     return [attempt for attempt in measured if attempt.planned >= start]
 
@@ -158,9 +157,9 @@ def _bucket_length(requests: Sequence[Attempt], total_s: float) -> float:
 def _count(traffic: Traffic, start: float, requests: Sequence[Attempt]) -> RequestBucket:
     """Count requests as their clients saw them: a write that got an error has failed, even if it was stored."""
     failed = sum(not request.ok for request in requests)
-    succeeded = sum(traffic.with_final_outcome(request).ok for request in requests)
+    lost = sum(map(traffic.step_results.is_lost, requests))
     slowest_s = max(request.seconds for request in requests)
-    return RequestBucket(round(start, 3), succeeded, failed, len(requests) - succeeded - failed, round(slowest_s, 4))
+    return RequestBucket(round(start, 3), len(requests) - failed - lost, failed, lost, round(slowest_s, 4))
 
 
 def _notes(traffic: Traffic) -> list[str]:

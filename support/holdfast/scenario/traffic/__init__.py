@@ -205,10 +205,6 @@ class Traffic(ReleasedTraffic):
             return attempts
         return self.running_probes.with_pod_names(attempts, self.members)
 
-    def with_final_outcome(self, attempt: Attempt) -> Attempt:
-        """Return the recorded request, marked as failed if it was an acknowledged write that was later found lost."""
-        return self.step_results.fail_if_lost(attempt)
-
     def without_unrecorded_rows(self, rows: Iterable[StoredRow]) -> list[StoredRow]:
         """Filter the rows read back from the store, if the observer became unreachable during the test.
 

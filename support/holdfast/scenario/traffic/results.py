@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 from math import isfinite
 
 from holdfast.report.timeline.model import DowntimeSpan, TimelineEvent
@@ -16,7 +16,7 @@ ReportedOutages = Mapping[str, Sequence[tuple[float, float]]]
 
 @dataclass(slots=True)
 class TrafficResults:
-    """The steps' results. Outages are published only when the scenario ends, because lost writes can lengthen them."""
+    """The steps' results. Outages are published when the scenario ends, because a later step may invalidate them."""
 
     conclusions: list[Callable[[], ReportedOutages]] = field(default_factory=list)  # each publishes a step's outages
     invalid: bool = False  # if set, the measurement proves nothing, and no downtime is published
@@ -41,8 +41,6 @@ class TrafficResults:
         if isfinite(limit_s):
             self.timeline_events.append(TimelineEvent(counted_from + limit_s, "limit", f"limit {float(limit_s):g} s"))
 
-    def fail_if_lost(self, attempt: Attempt) -> Attempt:
-        """Return the attempt, as a failure if its write was confirmed and then lost."""
-        if attempt.ok and (attempt.probe, attempt.seq) in self.lost_writes:
-            return replace(attempt, outcome="fail", error="confirmed, and then lost")
-        return attempt
+    def is_lost(self, attempt: Attempt) -> bool:
+        """Return whether the attempt's write was confirmed, and then found missing."""
+        return attempt.ok and (attempt.probe, attempt.seq) in self.lost_writes

@@ -383,8 +383,7 @@ def _stop_and_report(traffic: Traffic) -> None:
         if caveat:
             attach_caveat(caveat)
     for probe in traffic.endpoint_probes:
-        attempts = [traffic.with_final_outcome(attempt) for attempt in journal.attempts(probe)]
-        attach_response_times(journal.with_attempts(attempts), probe, traffic.all_titles.get(probe, probe))
+        attach_response_times(journal, probe, traffic.all_titles.get(probe, probe))
 
 
 def _target_of(traffic: Traffic, probe: str) -> str:

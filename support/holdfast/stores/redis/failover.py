@@ -5,17 +5,15 @@ from __future__ import annotations
 import math
 from collections import Counter
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 
 from holdfast.base.english import format_value
 from holdfast.base.errors import Unknown
 from holdfast.base.expect import expect
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import Deadline
 from holdfast.failover.failover import Failover, require_write_downtime_within
 from holdfast.profiles.stores import CACHE
-from holdfast.report.attach import attach_table, attach_text
-from holdfast.scenario.guards.safety import MEMBER_QUERY_TIMEOUT_S
+from holdfast.report.attach import attach_table
 from holdfast.scenario.incident import Incident
 from holdfast.scenario.judging.blame import attribute_to, record_causes
 from holdfast.scenario.judging.judgement import ReportRow
@@ -38,7 +36,6 @@ from holdfast.verdicts.verdict import Measurement
 _SWITCH_EVENT = "+switch-master"
 _LOG_WINDOW_S = 300  # how far back the Sentinels' logs are read
 _MIN_REJECTED_WRITES = 40  # two seconds of writes; fewer do not prove that the master rejects them all
-_FSYNC_DELAY_S = 2.0  # how long `appendfsync everysec` may postpone a write to the file while an fsync is running
 _MIN_REPLICAS_SETTINGS = ("min-replicas-to-write", "min-replicas-max-lag")
 
 
@@ -133,29 +130,6 @@ class MasterFailover(Failover):
             ("outcome", f"{recovery}: {self.leader.name}, then {new_master}"),
             ("written without a replica", str(unreplicated)),
         ]
-
-    def without_tolerated_losses(self, verdict: LedgerVerdict) -> LedgerVerdict:
-        """Return the verdict without its lost writes, if `appendfsync` allows all of them to be lost.
-
-        A Redis without failover may lose the writes of the last two seconds before a crash, which were not yet on disk.
-        """
-        redis = redis_of(self.system)
-        if redis.entry.failover or not verdict.lost or redis.risks(Deadline(MEMBER_QUERY_TIMEOUT_S)):
-            return verdict
-        policy = redis.setting(redis.leading_pod(), "appendfsync") or "everysec"
-        window_start = self.fault_started_at - _FSYNC_DELAY_S
-        unsynced_ids: set[str] = set()
-        for attempt in self.traffic.attempts(*self.traffic.writers):
-            if window_start <= attempt.end and attempt.start <= self.injected_at:
-                unsynced_ids.add(f"{attempt.probe}-{attempt.seq:06d}")
-        if policy == "always" or not unsynced_ids.issuperset(verdict.lost):
-            return verdict
-        allowed = (
-            f"{len(verdict.lost)} writes from the last {_FSYNC_DELAY_S:g} s before the fault were lost, "
-            f"as appendfsync {policy} allows"
-        )
-        attach_text("Loss that the settings allow", f"{verdict.place}: {allowed}")
-        return replace(verdict, lost=[])
 
 
 def _sentinels_that_logged_switch(incident: Incident) -> list[str]:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
+from dataclasses import replace
 
 from holdfast.base.errors import AccessDenied, Unknown
 from holdfast.base.expect import expect
@@ -42,6 +43,7 @@ from holdfast.stores.redis import (
     roles,
     rules,
     sentinels,
+    tolerated_loss,
     writer,
 )
 from holdfast.stores.redis.cluster import SERVER_PROCESSES, Redis
@@ -105,7 +107,9 @@ class RedisStore(
 
     def write_beside(self, traffic: Traffic, leader: Pod) -> str:
         """Start a write probe on the master's node that stays connected to it, and return the probe's name."""
-        return writer.start_node_local_probe(self, traffic, leader)
+        probe = writer.start_node_local_probe(self, traffic, leader)
+        traffic.specification = replace(traffic.specification, extra_writers=(probe,))
+        return probe
 
     def isolated_write_risks(self, leader: Pod) -> Sequence[str]:
         """Explain why an isolated master kept confirming writes, with its min-replicas settings if readable."""
@@ -188,7 +192,7 @@ class RedisStore(
 
     def stored(self, pod: Pod, traffic: Traffic) -> Iterable[StoredRow]:
         """Read the scenario's test writes back from one server."""
-        attempts = traffic.attempts(traffic.leading, *traffic.specification.peer_probes)
+        attempts = traffic.attempts(*traffic.writers)
         return writer.read_stored_rows(self, pod, traffic.ledger, attempts)
 
     def why_lost(self, verdicts: Sequence[LedgerVerdict]) -> Sequence[str]:
@@ -267,5 +271,11 @@ KIND = Kind(
     asks={"watcher_apart": sentinels.why_no_sentinel_can_stop, "freezing": _why_servers_cannot_freeze},
     victims=VICTIMS,
     outside=ExternalRedis,
-    words={"Keepsake": {"value": durability.compare_stored_value}},
+    words={
+        "Keepsake": {
+            "value": durability.compare_stored_value,
+            tolerated_loss.REPLICATED_DATA: tolerated_loss.check_replicated_data,
+            tolerated_loss.DATA_ON_DISK: tolerated_loss.check_data_on_disk,
+        }
+    },
 )

@@ -116,11 +116,12 @@ class CacheProbe(LedgerProbe):
     async def _write(self, connection: RedisConnection, seq: int, deadline: float, master: str) -> Result:
         """Run SET and, if required, WAIT. `master` names the server in the result, and is queried if it is empty.
 
-        The outcome is "ok", "fail" if SET was rejected, "uncopied" if no replica acknowledged the write, or "info" if
-        it is unknown whether the write took effect.
+        The outcome is "fail" if SET was rejected, and "info" if it got no reply. After its OK the write is confirmed,
+        whatever happens next: the outcome is "ok", or "uncopied" if no replica has acknowledged it.
         """
         key = f"{self._prefix}{self.ledger}:{self.name}:{seq:06d}"
         accepted_at = 0.0
+        replicated = False
         try:
             async with asyncio.timeout_at(deadline):
                 await connection.execute("SET", key, str(self.note(seq)), "EX", str(self._ttl_s))
@@ -130,9 +131,11 @@ class CacheProbe(LedgerProbe):
                     master = await identify_server(connection)
                 replicated = not self._waits_for_replica or await self._wait_for_replica(connection)
         except ErrorReply as error:
-            return Result("info" if accepted_at else "fail", str(error), answered_by=master)
+            if not accepted_at:
+                return Result("fail", str(error), answered_by=master)
         except (OSError, EOFError) as error:
-            return Result("info", describe_network_error(error), answered_by=master)
+            if not accepted_at:
+                return Result("info", describe_network_error(error), answered_by=master)
         if replicated:
             return Result("ok", answered_by=master)
         return Result("uncopied", answered_by=master, end=accepted_at)

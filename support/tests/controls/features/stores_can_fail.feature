@@ -32,7 +32,7 @@ Feature: Every sentence about any database or cache can fail
 
   Scenario Outline: The disks of a cache
     Given a shop whose "disks of a cache" is "<state>"
-    Then the cache is configured to keep all confirmed data when its primary fails
+    Then the cache is configured to keep its data on disk
 
     Examples:
       | state  |
