@@ -11,7 +11,7 @@ from pathlib import Path
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.locks import exclusive_lock
 from holdfast.base.progress import ProgressReporter
-from holdfast.programs.cache import digest, remove
+from holdfast.programs.cache import digest, mark_if_new, remove
 from holdfast.programs.commands import CommandFailed, run
 
 CLIENTS = ("micromamba", "mamba", "conda")
@@ -81,7 +81,10 @@ class Environment:
     def _create(self, program: str) -> None:
         """Create the environment from scratch with this conda client. Raises Refusal if that fails."""
         remove(self.prefix)
-        packages = {"CONDA_PKGS_DIRS": str(self.cache / "conda" / "packages")}
+        downloads = self.cache / "conda" / "packages"
+        mark_if_new(self.prefix)
+        mark_if_new(downloads)
+        packages = {"CONDA_PKGS_DIRS": str(downloads)}
         try:
             run([program, "create", "--yes", "--quiet", "--prefix", self.prefix, *CHANNEL, *self.specs], env=packages)
         except CommandFailed as failed:

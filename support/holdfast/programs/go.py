@@ -12,7 +12,7 @@ from urllib.parse import unquote
 
 from holdfast.base.progress import ProgressReporter
 from holdfast.programs import toolchain
-from holdfast.programs.cache import remove
+from holdfast.programs.cache import mark_if_new, remove_if_marked
 from holdfast.programs.commands import CommandFailed, run
 
 COMPILERS = (os.cpu_count() or 1) + 1  # parallel jobs; the extra one uses the time spent waiting for the disk
@@ -40,6 +40,8 @@ class Go:
     def for_module(cls, source: Path, cache: Path, progress: ProgressReporter) -> Go:
         """Find or download a Go version that is new enough for the module in `source`. Raises Refusal on failure."""
         (minimum,) = re.findall(r"^go (\S+)$", (source / "go.mod").read_text(), re.MULTILINE)
+        for name in (_BUILD_CACHE, _MODULE_CACHE):
+            mark_if_new(cache / name)
         return cls(toolchain.find(toolchain.go(minimum), progress), source, cache)
 
     def _env(self) -> dict[str, str]:
@@ -130,4 +132,4 @@ def _without_credentials(text: str) -> str:
 def remove_caches(cache: Path) -> None:
     """Remove Go's build and module caches, which are larger than all the built programs together."""
     for name in (_BUILD_CACHE, _MODULE_CACHE):
-        remove(cache / name)
+        remove_if_marked(cache / name)

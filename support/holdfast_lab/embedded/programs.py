@@ -8,7 +8,7 @@ from typing import Any
 
 from holdfast.base.progress import ProgressReporter
 from holdfast.programs import go, go_build
-from holdfast.programs.cache import build_once, digest
+from holdfast.programs.cache import build_once, digest, mark_if_new
 from holdfast.programs.go_build import Patch
 from holdfast.programs.go_build import Program as Program
 from holdfast.programs.go_build import cache_key as cache_key
@@ -89,6 +89,7 @@ def build_all(folders: Folders, steps: ProgressReporter) -> None:
     if are_built(folders):
         return
     output_dir = folders.cache / "programs" / ".all"
+    mark_if_new(output_dir)
     output_dir.mkdir(parents=True, exist_ok=True)
     with go_build.compiler(KUBE, folders.cache, steps) as tool:
         if missing := [program for program in ALL if not path_of(program, folders).exists()]:
@@ -97,6 +98,7 @@ def build_all(folders: Folders, steps: ProgressReporter) -> None:
             with steps.step(f"compiling {names}", usually_s=usually_s):
                 go_build.compile_into(tool, missing, output_dir)
         for program in missing:  # Go names each after its package
+            mark_if_new(path_of(program, folders))
             go_build.prune_old_builds(
                 program, (output_dir / Path(program.package).name).rename(path_of(program, folders))
             )

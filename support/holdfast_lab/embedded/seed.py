@@ -12,7 +12,7 @@ from contextlib import ExitStack
 from pathlib import Path
 
 from holdfast.clusters.base import ImageArchive
-from holdfast.programs.cache import build_once, digest, keep_newest
+from holdfast.programs.cache import build_once, digest, keep_newest, mark_if_new
 from holdfast.programs.commands import run
 from holdfast_lab.embedded import thin_archive
 from holdfast_lab.embedded.layout import RUN_DIR, Folders
@@ -59,6 +59,7 @@ def seed(
         if base_store.exists():
             copy_store(base_store, unfinished)
         podman = Podman(root=folders.cache / "seeding", run_root=RUN_DIR / "seeding")
+        mark_if_new(podman.root)
         mounts = ["--volume", f"{unfinished}:/var/lib/containerd", "--volume", f"{folders.archives}:/opt/archives:ro"]
         flags = ["--rm", "--privileged", "--network", "none", "--tmpfs", "/run:exec", "--tmpfs", "/tmp:exec"]  # noqa: S108
         missing = [archive.path for archive in archives if not (unfinished / marker_name(archive)).exists()]

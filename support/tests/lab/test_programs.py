@@ -55,7 +55,7 @@ def build(folders: Folders) -> list[Path]:
 
 
 def left(folders: Folders) -> set[str]:
-    return {path.name for path in folders.cache.iterdir()}
+    return {path.name for path in folders.cache.glob("[!.]*")}
 
 
 def test_programs_share_a_build_cache_and_only_the_binaries_are_kept(go: list[str], folders: Folders) -> None:
