@@ -51,7 +51,9 @@ class ClusterChoice:
         }
 
     def __str__(self) -> str:
-        return self.summary() if self.profiles else f"{self.summary()}; using the example systems deployed there"
+        if self.profiles or self.platform.name == EXISTING:
+            return self.summary()
+        return f"{self.summary()}; using the example systems deployed there"
 
     def summary(self) -> str:
         """Name the cluster, the reason for choosing it, and the profiles if there are any."""
@@ -77,18 +79,35 @@ def choose_and_export(announce: Callable[[str], object]) -> ClusterChoice:
 def choose_profiles(choice: ClusterChoice) -> Mapping[str, Profile]:
     """Return the profiles to test by name, and make child processes use the same ones.
 
-    If the user has named none, use those of the example systems in the cluster, or else the default profile. Raises
-    Refusal if the cluster must be queried and does not respond.
+    If the user has named none, use those of the example systems in the cluster. Only holdfast's own cluster falls back
+    to the default example. Raises Refusal if that leaves no profile, or if the cluster does not respond.
     """
     if choice.profiles:
         return choice.profiles
-    try:
-        names = sorted(lab.installed().deployed_examples(choice.connect()).keys() & set(known_profiles()))
-    except ApiError:  # an existing cluster may forbid listing namespaces
-        names = []
+    names = _deployed_examples(choice)
+    if not names and choice.platform.name == EXISTING:
+        raise Refusal(
+            f"There is no profile that says what to test in the context {choice.context or 'in-cluster'}.",
+            "Draft one with `holdfast init --namespace NAME`, or name one with --profile or HOLDFAST_PROFILE. "
+            "To try the examples instead, set HOLDFAST_PLATFORM=embedded.",
+            ExitCode.USAGE,
+        )
     names = names or [DEFAULT_PROFILE]
     os.environ["HOLDFAST_PROFILE"] = ",".join(names)
     return {name: load_profile(name) for name in names}
+
+
+def named_or_deployed_profiles(choice: ClusterChoice) -> Mapping[str, Profile]:
+    """Return the profiles that the user has named, or else those of the examples in the cluster, if there are any."""
+    return choice.profiles or {name: load_profile(name) for name in _deployed_examples(choice)}
+
+
+def _deployed_examples(choice: ClusterChoice) -> list[str]:
+    """Return the profile names of the examples that `holdfast up` has deployed to the cluster."""
+    try:
+        return sorted(lab.installed().deployed_examples(choice.connect()).keys() & set(known_profiles()))
+    except ApiError:  # an existing cluster may forbid listing namespaces
+        return []
 
 
 def choose_cluster(*, assume_created: bool = False) -> ClusterChoice:

@@ -242,9 +242,7 @@ def test_the_choice_survives_a_change_of_the_current_context(home: Path, own: St
     mine = yaml.safe_load((home / "mine").read_text())
     (home / "mine").write_text(yaml.safe_dump({**mine, "current-context": "other"}))
     assert str(choice.choose_and_export(announcements.append)) == str(first)
-    assert announcements == [
-        f"Cluster: context far at {far.server}, because KUBECONFIG says so; using the example systems deployed there"
-    ]
+    assert announcements == [f"Cluster: context far at {far.server}, because KUBECONFIG says so"]
 
 
 @pytest.mark.parametrize(
@@ -266,6 +264,24 @@ def test_the_deployed_examples_are_tested_unless_a_profile_is_named(
     found = choice.choose_profiles(choice.choose_cluster())
     assert [Path(name).name for name in found] == tested
     assert list(choice.choose_profiles(choice.choose_cluster())) == list(found), "for children, too"
+
+
+def test_somebody_elses_cluster_is_not_tested_with_the_example_shops_profile(
+    home: Path, far: Stub, capsys: pytest.CaptureFixture[str]
+) -> None:
+    os.environ["KUBECONFIG"] = str(home / "far")
+    with patch("holdfast.base.paths.clone_dir", lambda: None):
+        assert cli.main(["test"]) == ExitCode.USAGE
+    assert "There is no profile that says what to test in the context far" in capsys.readouterr().err
+    assert not [path for path in far.asked if "jewelry-shop" in path]
+
+
+def test_uninstall_without_a_profile_leaves_the_example_shops_namespace_alone(home: Path, far: Stub) -> None:
+    os.environ["KUBECONFIG"] = str(home / "far")
+    with patch("holdfast.commands.uninstall.command.uninstall", return_value=ExitCode.OK) as uninstall:
+        assert cli.main(["uninstall"]) == ExitCode.OK
+    assert uninstall.call_args.args[2] == []
+    assert not [path for path in far.asked if "jewelry-shop" in path]
 
 
 def test_profiles_of_several_clusters_are_refused(home: Path) -> None:

@@ -25,7 +25,7 @@ from holdfast.profiles import Profile
 def command(echo: Callable[[str], object], *, dry_run: bool) -> int:
     """Run `holdfast uninstall` for the selected profiles, and return the exit code. Raises Refusal."""
     target = choice.choose_and_export(echo)
-    profiles, cluster = list(choice.choose_profiles(target).values()), target.connect()
+    profiles, cluster = list(choice.named_or_deployed_profiles(target).values()), target.connect()
     try:
         return uninstall(Uninstaller(cluster, echo, dry_run), target.platform, profiles)
     except NotInstalled as error:
