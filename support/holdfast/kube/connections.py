@@ -224,7 +224,7 @@ def _proxy_url(kube_context: KubeContext) -> str | None:
     """Return the URL of the proxy that kubectl would use for this context, or None for a direct connection.
 
     The cluster's `proxy-url` always applies. A proxy from the environment does not apply to a server that is on this
-    host or listed in NO_PROXY.
+    host or listed in NO_PROXY. kubectl ignores ALL_PROXY.
     """
     if configured_proxy := kube_context.cluster.get("proxy-url"):
         return str(configured_proxy)
@@ -233,7 +233,7 @@ def _proxy_url(kube_context: KubeContext) -> str | None:
     for entry in f"{proxies.get('no', '')},{_LOOPBACK}".split(","):
         if _matches_no_proxy(server, entry.strip().lower()):
             return None
-    return proxies.get(urlsplit(server).scheme) or proxies.get("all")
+    return proxies.get(urlsplit(server).scheme)
 
 
 def _matches_no_proxy(server: str, entry: str) -> bool:

@@ -5,9 +5,12 @@ from unittest.mock import MagicMock
 import pytest
 
 from holdfast.base.errors import ExitCode, Refusal
+from holdfast.kube.connections import _proxy_url
+from holdfast.kube.kubeconfig import KubeContext
 from holdfast_lab import api
 from holdfast_lab.deployed import DeployedSystem
 from holdfast_lab.embedded.cluster import EmbeddedCluster
+from holdfast_lab.embedded.layout import EmbeddedNode
 from holdfast_lab.systems import ExampleSystem
 from support.tests.fakes.small_api import make_certificate, small_api
 
@@ -59,3 +62,10 @@ def test_a_stopped_cluster_is_not_ready_and_the_cause_is_named(kubeconfig_of_sto
     (problem,) = EmbeddedCluster(containers).not_ready()
     assert problem.startswith("the API server")
     assert "No cluster responds at https://127.0.0.1" in problem
+
+
+def test_all_proxy_is_ignored_as_kubectl_ignores_it(monkeypatch):
+    for name in ("https_proxy", "HTTPS_PROXY", "no_proxy", "NO_PROXY"):
+        monkeypatch.delenv(name, raising=False)
+    monkeypatch.setenv("ALL_PROXY", "socks5://127.0.0.1:1")
+    assert _proxy_url(KubeContext("holdfast", {"server": f"https://{EmbeddedNode(1).address}:6443"}, {})) is None
