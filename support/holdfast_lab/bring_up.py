@@ -6,16 +6,19 @@ import os
 from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
 
+from holdfast.base.english import counted
+from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.progress import ProgressReporter
 from holdfast.programs.optional import build_error
 from holdfast_lab import delivery, optional
+from holdfast_lab.embedded.platform import DEFAULT_NODES
 from holdfast_lab.provider import LabProvider
 from holdfast_lab.systems import ExampleSystem
 
 
 def up(
     get_systems: Callable[[], Sequence[ExampleSystem]],
-    nodes: int,
+    nodes: int | None,
     platform: LabProvider,
     steps: ProgressReporter,
     background_task: Callable[[], object] = lambda: None,
@@ -23,13 +26,28 @@ def up(
     """Start the cluster and deploy the systems whose required programs are available. Raises Refusal on failure.
 
     `get_systems` is called again once the cluster is up, because its result may depend on what is already deployed
-    there. `background_task` runs in another thread while the systems start.
+    there. If `nodes` is None, an existing cluster keeps its size. `background_task` runs in another thread while the
+    systems start.
     """
-    platform.up(nodes, lambda: delivery.archives(deployable_systems(get_systems(), steps), steps))
+    platform.up(
+        _cluster_size(nodes, platform), lambda: delivery.archives(deployable_systems(get_systems(), steps), steps)
+    )
     with ThreadPoolExecutor(max_workers=1) as pool:
         background = pool.submit(background_task)
         delivery.deploy_all(deployable_systems(get_systems(), steps), platform, steps)
     background.result()
+
+
+def _cluster_size(requested: int | None, platform: LabProvider) -> int:
+    """Return the number of nodes to start. Raises Refusal if the existing cluster has another size than requested."""
+    existing = len(platform.nodes())
+    if requested and existing and requested != existing:
+        raise Refusal(
+            f"The cluster has {counted(existing, 'node')}, and must be recreated to have {requested}.",
+            "Nothing was deleted. Leave out --nodes to keep the cluster, or delete it with `holdfast down`.",
+            ExitCode.IN_THE_WAY,
+        )
+    return requested or existing or DEFAULT_NODES
 
 
 def can_install_programs() -> bool:

@@ -6,6 +6,7 @@ import itertools
 import os
 import sys
 from argparse import Namespace
+from collections.abc import Callable
 
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.paths import default_example
@@ -42,15 +43,18 @@ def up(options: Namespace) -> int:
 
 def down(options: Namespace) -> int:
     """Run `holdfast down`: remove the local cluster, or only the set-ups given with `--with`. Return the exit code."""
-    platform, progress = local_platform(), ProgressReporter()
-    if not options.setups:
-        platform.down(purge=options.purge)
-        return ExitCode.OK
+    platform, progress = local_platform(platforms.with_cluster), ProgressReporter()
     setups = _requested_setups(options)
-    with reservation.reserved_for("holdfast down", progress.say):
+    with reservation.reserved_for(reservation.DOWN, progress.say):
         for setup in setups:
+            reservation.require_no_live_run(platform, setup.namespace)
             with progress.step(f"removing {setup.name}", usually_s=20):
                 delivery.remove(setup, platform)
+        if not options.setups:
+            reservation.require_no_live_run(platform)
+            platform.down()
+            if options.purge:
+                EmbeddedProvider().purge()
     return ExitCode.OK
 
 
@@ -77,8 +81,11 @@ def run_kubectl(options: Namespace) -> int:
     return os.execve(kubectl.program(cluster.platform), ["kubectl", *context, *arguments], environment)  # noqa: S606
 
 
-def local_platform() -> LabProvider:
-    """Return the local platform that `up` and `down` manage, even if other commands target another cluster."""
+def local_platform(default: Callable[[], str] = platforms.default) -> LabProvider:
+    """Return the local platform that `up` and `down` manage, even if other commands target another cluster.
+
+    `default` returns the platform's name if HOLDFAST_PLATFORM is not set.
+    """
     requested = choice.wanted_platform()
     if requested == EXISTING:
         raise Refusal(
@@ -88,7 +95,7 @@ def local_platform() -> LabProvider:
         )
     if requested:
         choice.kubeconfig_of(requested)  # raises Refusal for an unknown name
-    return platforms.by_name(requested or platforms.default())
+    return platforms.by_name(requested or default())
 
 
 def other_cluster_warning(platform: LabProvider) -> str:

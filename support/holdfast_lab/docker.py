@@ -6,34 +6,46 @@ which requires root. The k3d and kind commands follow their documentation, but h
 
 from __future__ import annotations
 
+import io
 import json
 import os
 import shutil
+import tarfile
 from collections.abc import Callable, Collection, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
+from typing import Any
 
 import yaml
+from hamcrest import anything, empty
+from hamcrest.core.matcher import Matcher
 
-from holdfast.base.errors import ExitCode, Refusal
+from holdfast.base.errors import Broken, ExitCode, Refusal, Unknown
+from holdfast.base.files import write_atomically
+from holdfast.base.limits import scale_timeout
 from holdfast.base.paths import state_dir
 from holdfast.base.progress import ProgressReporter
+from holdfast.base.waiting import Deadline, eventually
 from holdfast.clusters.base import Archives, ClusterStatus, HostPrerequisite, ImageArchive, NodeState
+from holdfast.kube.kubeconfig import read as read_kubeconfig
 from holdfast.programs.commands import CommandFailed, run
 from holdfast_lab import freshness, kubeconfigs, kubectl
 from holdfast_lab.embedded import addons, platform_images, routes
-from holdfast_lab.embedded.compiled import Compiled
 from holdfast_lab.embedded.kubeadm import EVICT_AFTER_S, NOT_READY_AFTER_S
 from holdfast_lab.embedded.layout import Folders
 from holdfast_lab.embedded.routes import InstallRoute
-from holdfast_lab.node_faults import ContainerNodeFaults
+from holdfast_lab.node_faults import ContainerNodeFaults, cancel_all_timers
 
 CLUSTER = "holdfast"
 COMMAND_TIMEOUT_S = 600.0  # timeout for one command; creating three nodes takes about 60 s
+LISTING_TIMEOUT_S = 60.0  # for the container runtime of a node to start, or to list an imported image
 _READY_TIMEOUT = "120s"  # for the control plane of a new cluster
 # Detect a lost node and evict its pods as quickly as the embedded cluster does. The examples' time limits assume that.
 _CONTROLLER_MANAGER_ARGS = {"node-monitor-grace-period": f"{NOT_READY_AFTER_S}s"}
 _API_SERVER_ARGS = {f"default-{taint}-toleration-seconds": str(EVICT_AFTER_S) for taint in ("not-ready", "unreachable")}
+# As in kind and the embedded cluster, a full host disk neither deletes images, which no registry has, nor evicts pods.
+_K3S_KUBELET_ARGS = ("image-gc-high-threshold=100", "eviction-hard=memory.available<100Mi")
+PROC = Path("/proc")
 
 
 @dataclass(frozen=True)
@@ -89,6 +101,8 @@ def _k3d_create_command(nodes: int) -> tuple[Sequence[str], str]:
     flags += [f"--kube-controller-manager-arg={name}={value}" for name, value in _CONTROLLER_MANAGER_ARGS.items()]
     for flag in flags:
         arguments += ["--k3s-arg", f"{flag}@server:0"]
+    for setting in _K3S_KUBELET_ARGS:
+        arguments += ["--k3s-arg", f"--kubelet-arg={setting}@all"]
     return arguments, ""
 
 
@@ -127,6 +141,20 @@ def _check_root() -> HostPrerequisite:
 
 
 @dataclass(frozen=True)
+class NodeContainer:
+    """A node as listed by `docker ps`."""
+
+    name: str
+    id: str
+    state: str
+
+    @property
+    def is_on(self) -> bool:
+        """Whether the container is running or paused."""
+        return self.state in ("running", "paused")
+
+
+@dataclass(frozen=True)
 class DockerEngine:
     """Controls node containers with Docker. Implements `node_faults.ContainerEngine`."""
 
@@ -136,32 +164,45 @@ class DockerEngine:
     def platform(self) -> str:
         return self.cluster_tool.name
 
-    def _list_nodes(self, *conditions: str) -> list[str]:
-        """Return the names of the node containers that match these `docker ps` filters.
+    @property
+    def proof_file(self) -> Path:
+        """The file with the id of the control plane's container, which proves that holdfast created the cluster."""
+        return state_dir() / f"{self.platform}-container-id"
+
+    def containers(self) -> list[NodeContainer]:
+        """Return the nodes of the cluster that has holdfast's name, whoever created it.
 
         The control plane comes first, so that it is started before the nodes that connect to it.
         """
-        flags: list[str] = []
-        for condition in (f"label={self.cluster_tool.label}={CLUSTER}", *conditions):
-            flags += ["--filter", condition]
-        names = _docker("ps", "--all", *flags, "--format", "{{.Names}}").split()
-        return sorted(names, key=lambda name: (name != self.cluster_tool.control_plane_node, name))
+        flags = ["--all", "--no-trunc", "--filter", f"label={self.cluster_tool.label}={CLUSTER}"]
+        lines = _docker("ps", *flags, "--format", "{{.Names}} {{.ID}} {{.State}}").splitlines()
+        nodes = [NodeContainer(*line.split()) for line in lines]
+        return sorted(nodes, key=lambda node: (node.name != self.cluster_tool.control_plane_node, node.name))
+
+    def _own_nodes(self) -> list[NodeContainer]:
+        """Return the nodes of the cluster if holdfast created it, or else an empty list."""
+        if not self.proof_file.exists():
+            return []
+        nodes = self.containers()
+        return nodes if self.proof_file.read_text() in (node.id for node in nodes) else []
 
     def names(self) -> Sequence[str]:
-        return self._list_nodes()
+        return [node.name for node in self._own_nodes()]
 
     def running(self) -> Collection[str]:
-        return self._list_nodes("status=running", "status=paused")
+        return [node.name for node in self._own_nodes() if node.is_on]
 
     def frozen(self) -> Collection[str]:
-        return self._list_nodes("status=paused")
+        return [node.name for node in self._own_nodes() if node.state == "paused"]
 
     def kill(self, names: Sequence[str]) -> None:
-        _docker("kill", *names)
-        _docker("wait", *names)
+        if running := [name for name in self.running() if name in names]:  # Docker rejects a stopped container
+            _docker("kill", *running)
+            _docker("wait", *running)
 
     def start(self, names: Sequence[str]) -> None:
-        _docker("start", *names)
+        if stopped := [node.name for node in self._own_nodes() if node.name in names and not node.is_on]:
+            _docker("start", *stopped)
 
     def pause(self, name: str) -> None:
         _docker("pause", name)
@@ -177,14 +218,54 @@ class DockerEngine:
         timestamps = _docker("inspect", "--format", "{{.State.StartedAt}}", *names).split()
         return {name: freshness.to_unix_time(timestamp) for name, timestamp in zip(names, timestamps, strict=True)}
 
-    def execute(self, name: str, script: str, *, detached: bool = False) -> str:
-        """Run a shell script in a node's network namespace, and return its output.
+    def _local_pid(self, name: str) -> str:
+        """Return the id of a process on this host that is in the node's network namespace, or "" if there is none.
+
+        Docker reports a process id of the daemon's machine. With Docker Desktop or a remote daemon, that number may
+        belong to any process here.
+        """
+        container_id, pid = _docker("inspect", "--format", "{{.Id}} {{.State.Pid}}", name).split()
+        try:
+            is_in_container = container_id in (PROC / pid / "cgroup").read_text()
+            has_own_network = (PROC / pid / "ns/net").readlink() != (PROC / "self/ns/net").readlink()
+        except OSError:
+            return ""
+        return pid if is_in_container and has_own_network else ""
+
+    def why_cannot_execute(self, name: str) -> str:
+        return "" if self._local_pid(name) else _out_of_reach(name)
+
+    def execute(self, name: str, script: str) -> str:
+        """Run a shell script in a node's network namespace, and return its output. Raises Refusal.
 
         The script uses the host's programs, because the k3s images have no nft.
         """
-        pid = _docker("inspect", "--format", "{{.State.Pid}}", name).strip()
-        command = f"({script}) > /dev/null 2>&1 &" if detached else script
-        return run(["nsenter", "--target", pid, "--net", "sh", "-c", command], within=COMMAND_TIMEOUT_S).stdout
+        pid = self._local_pid(name)
+        if not pid:
+            message = f"Nothing was changed: {_out_of_reach(name)}."
+            raise Refusal(message, "Run holdfast as root on the Docker daemon's machine.", ExitCode.UNSAFE_TARGET)
+        return run(["nsenter", "--target", pid, "--net", "sh", "-c", script], within=COMMAND_TIMEOUT_S).stdout
+
+    def images(self, name: str) -> set[tuple[str, str]]:
+        """Return the name and id of each image on a node. Raises CommandFailed."""
+        images: set[tuple[str, str]] = set()
+        for image in json.loads(_docker("exec", name, "crictl", "images", "--output", "json"))["images"]:
+            images.update((tag, image["id"].removeprefix("sha256:")) for tag in image["repoTags"] or ())
+        return images
+
+
+def _out_of_reach(node: str) -> str:
+    return f"holdfast cannot enter the network of the node {node}, which needs root on the Docker daemon's machine"
+
+
+def _images_in(archive: ImageArchive) -> set[tuple[str, str]]:
+    """Return the name and id of each image in an archive. An image's id is the digest of its configuration."""
+    with tarfile.open(archive.path) as tar:
+        manifest = json.load(tar.extractfile("manifest.json") or io.BytesIO())
+    images: set[tuple[str, str]] = set()
+    for image in manifest:
+        images.update((tag, Path(image["Config"]).stem) for tag in image["RepoTags"])
+    return images
 
 
 @dataclass
@@ -210,6 +291,10 @@ class DockerProvider:
     def node_faults(self) -> ContainerNodeFaults:
         return ContainerNodeFaults(self.engine)
 
+    @property
+    def _route_file(self) -> Path:
+        return state_dir() / f"{self.name}-route"
+
     def up(self, nodes: int, archives: Archives = lambda: ()) -> None:
         """Create or restart the cluster, load the images that `archives` returns, and install the add-ons."""
         self._require_tools()
@@ -219,6 +304,7 @@ class DockerProvider:
                 "Run it with sudo, or set HOLDFAST_CONTEXT to test an existing cluster.",
                 root.exit_code,
             )
+        self._require_nothing_foreign()
         existing = self.engine.names()
         route = self._prepare_route(cluster_exists=bool(existing))
         if existing:
@@ -227,9 +313,11 @@ class DockerProvider:
             arguments, settings = self.cluster_tool.create(nodes)
             with self.steps.step(f"creating a cluster with {self.name}", usually_s=60):
                 self._run_tool(*arguments, stdin=settings)
-        self.kubeconfig.parent.mkdir(parents=True, exist_ok=True)
+            # kind cannot label its containers, so the proof is the id that Docker has drawn.
+            write_atomically(self.engine.proof_file, self.engine.containers()[0].id)
+        credentials = self._run_tool(*self.cluster_tool.kubeconfig)
         self.kubeconfig.touch(mode=0o600)  # it holds admin credentials
-        self.kubeconfig.write_text(self._run_tool(*self.cluster_tool.kubeconfig))
+        self.kubeconfig.write_text(credentials)
         self.load_images(
             [*platform_images.cluster_archives(route, Folders.for_current_user(), self.steps), *archives()]
         )
@@ -237,7 +325,8 @@ class DockerProvider:
 
     def _run_tool(self, *arguments: str, stdin: str = "") -> str:
         """Run k3d or kind and return its output. Raises Refusal if it fails."""
-        environment = {"KUBECONFIG": str(self.kubeconfig)}  # never modify the user's kubeconfig
+        # Never modify the user's kubeconfig, nor a cluster of the same name in another container engine.
+        environment = {"KUBECONFIG": str(self.kubeconfig), "KIND_EXPERIMENTAL_PROVIDER": "docker"}
         try:
             return run([self.name, *arguments], env=environment, stdin=stdin.encode(), within=COMMAND_TIMEOUT_S).stdout
         except CommandFailed as failed:
@@ -262,13 +351,11 @@ class DockerProvider:
 
         An existing cluster keeps the route that it was created with.
         """
-        folders, route_file = Folders.for_current_user(), state_dir() / f"{self.name}-route"
-        # A cluster without a recorded route was compiled.
-        previous_route = route_file.read_text() if route_file.exists() else Compiled.name
-        candidates = routes.candidates(previous_route if cluster_exists else "", folders, self.steps.say)
+        folders = Folders.for_current_user()
+        previous_route = self._route_file.read_text() if cluster_exists and self._route_file.exists() else ""
+        candidates = routes.candidates(previous_route, folders, self.steps.say)
         route = platform_images.prepare(candidates, folders, self.steps)
-        route_file.parent.mkdir(parents=True, exist_ok=True)
-        route_file.write_text(route.name)
+        write_atomically(self._route_file, route.name)
         return route
 
     def _install_add_ons(self, route: InstallRoute) -> None:
@@ -283,11 +370,35 @@ class DockerProvider:
             arguments = ["-n", addons.INGRESS_NAMESPACE, "rollout", "status", workload, "--timeout=120s"]
             kubectl.run(self, arguments, within=COMMAND_TIMEOUT_S)
 
-    def down(self, *, purge: bool = False) -> None:  # noqa: ARG002 - what was built belongs to the embedded platform
+    def down(self) -> None:
+        """Remove the cluster. Raises Refusal if holdfast did not create it."""
         self._require_tools()
-        with self.steps.step("removing the cluster", usually_s=5):
-            self._run_tool(*self.cluster_tool.delete)
+        self._require_nothing_foreign()
+        cancel_all_timers(self.name)
+        if self.engine.names():
+            with self.steps.step("removing the cluster", usually_s=5):
+                self._run_tool(*self.cluster_tool.delete)
+        if self.engine.proof_file.exists():
+            self._route_file.unlink(missing_ok=True)
         self.kubeconfig.unlink(missing_ok=True)
+        self.engine.proof_file.unlink(missing_ok=True)
+
+    def _require_nothing_foreign(self) -> None:
+        """Raise Refusal if somebody else's cluster or kubeconfig has the name that holdfast uses for its own."""
+        if self.engine.containers() and not self.engine.names():
+            raise Refusal(
+                f"The {self.name} cluster {CLUSTER} already exists, and nothing shows that holdfast created it. "
+                "It was not changed.",
+                f"If you do not need it, delete it with `{self.name} {' '.join(self.cluster_tool.delete)}`. "
+                "Otherwise set HOLDFAST_PLATFORM to another platform.",
+                ExitCode.UNSAFE_TARGET,
+            )
+        if set(read_kubeconfig([self.kubeconfig]).contexts) - {f"{self.name}-{CLUSTER}"}:
+            raise Refusal(
+                f"{self.kubeconfig} has credentials for a cluster that holdfast did not create. It was not changed.",
+                "Move it away, or set HOLDFAST_STATE to another folder.",
+                ExitCode.UNSAFE_TARGET,
+            )
 
     def nodes(self) -> Sequence[NodeState]:
         return self.status().nodes
@@ -315,15 +426,23 @@ class DockerProvider:
         ]
 
     def load_images(self, archives: Sequence[ImageArchive]) -> None:
-        """Load the image archives into the nodes, skipping those that this cluster already has."""
-        record_file = state_dir() / f"{self.name}-archives.json"
-        loaded: dict[str, str] = json.loads(record_file.read_text()) if record_file.exists() else {}
-        # The key includes the cluster's creation time, because a new cluster has none of the old one's images.
-        created_at = _docker("inspect", "--format", "{{.Created}}", self.cluster_tool.control_plane_node).strip()
+        """Load each archive of which a node lacks an image. Raises Refusal if the node then still lacks it."""
         for archive in archives:
-            key = f"{archive.path.stem}@{created_at}"
-            if loaded.get(archive.family) != key:
+            if self._nodes_lacking(archive, anything(), "The nodes' images could not be listed"):
                 with self.steps.step(f"loading {archive.path.name} into the nodes", usually_s=30):
                     self._run_tool(*self.cluster_tool.load, str(archive.path))
-                loaded[archive.family] = key
-        record_file.write_text(json.dumps(loaded))
+                    # k3d exits with 0 even if the import fails.
+                    self._nodes_lacking(archive, empty(), f"{archive.path.name} did not reach every node")
+
+    def _nodes_lacking(self, archive: ImageArchive, expected: Matcher[Any], problem: str) -> list[str]:
+        """Return the nodes that lack an image of the archive, once all respond and the result is as `expected`."""
+        wanted, engine = _images_in(archive), self.engine
+
+        def lacking(_: Deadline) -> list[str]:
+            return [node for node in engine.names() if not wanted <= engine.images(node)]
+
+        try:
+            return eventually(lacking, expected, scale_timeout(LISTING_TIMEOUT_S), problem, retrying=(CommandFailed,))
+        except (Broken, Unknown) as error:
+            remedy = "Check that Docker has free disk space, with `docker system df`, and run `holdfast up` again."
+            raise Refusal(str(error), remedy, ExitCode.PLATFORM_FAILED) from error

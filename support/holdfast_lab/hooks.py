@@ -31,7 +31,6 @@ from holdfast_lab import (
 )
 from holdfast_lab.capacity import SystemScheduler
 from holdfast_lab.embedded import observer_priority
-from holdfast_lab.embedded.platform import DEFAULT_NODES
 from holdfast_lab.provider import LabProvider
 
 
@@ -53,8 +52,7 @@ class LabHooks(RunHooks):
                     provision.chosen_scenarios(request.arguments, _load_profiles(where).values()), steps
                 )
             meanwhile = _install_renderer if request.renders_report else lambda: None
-            nodes = request.nodes or len(self.platform.nodes()) or DEFAULT_NODES
-            bring_up.up(lambda: _required_systems(where, folders), nodes, self.platform, steps, meanwhile)
+            bring_up.up(lambda: _required_systems(where, folders), request.nodes, self.platform, steps, meanwhile)
             yield
 
     def install_missing(self, scenarios: Collection[Set[str]], profiles: Collection[str]) -> None:

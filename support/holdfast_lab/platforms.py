@@ -17,6 +17,14 @@ def by_name(name: str) -> LabProvider:
 
 def default() -> str:
     """Return the name of the platform that already has a cluster, or else the first that this host can run."""
-    with_cluster = (name for name, kubeconfig in kubeconfigs().items() if kubeconfig.exists())
     supported = (name for name in CLUSTER_TOOLS if all(need.present for need in by_name(name).doctor()))
-    return next(chain(with_cluster, supported), EMBEDDED)
+    return next(chain(_names_with_cluster(), supported), EMBEDDED)
+
+
+def with_cluster() -> str:
+    """Return the name of the platform that has a cluster, or else "embedded", which may have left a part of one."""
+    return next(iter(_names_with_cluster()), EMBEDDED)
+
+
+def _names_with_cluster() -> list[str]:
+    return [name for name, kubeconfig in kubeconfigs().items() if kubeconfig.exists()]

@@ -130,10 +130,10 @@ def _add_cluster_commands(add: AddCommand) -> None:
         help="compile and install optional programs now, not in the first run that needs them: "
         f"{', '.join(OPTIONAL_PROGRAM_TAGS)}",
     )
-    up.add_argument("--nodes", type=int, choices=(1, 3), default=3, help="number of nodes (default: %(default)s)")
+    up.add_argument("--nodes", type=int, choices=(1, 3), help="number of nodes of a new cluster (default: 3)")
     down_parser = add("down", "remove the local cluster, keeping cached programs and images", _lazy_command("down"))
     down = down_parser.add_mutually_exclusive_group()
-    down.add_argument("--purge", action="store_true", help="also delete the build cache (embedded cluster only)")
+    down.add_argument("--purge", action="store_true", help="also delete the cached programs and images")
     down.add_argument("--with", **_SETUPS_OPTION, help="remove only these small examples, and keep the cluster")
     load = add("load", "import container images into the nodes of the embedded cluster", _lazy_command("load"))
     load.add_argument("file", type=Path, metavar="FILE", help="an archive from `docker save` or `podman save`")

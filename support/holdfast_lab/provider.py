@@ -29,5 +29,5 @@ class LabProvider(ClusterProvider, Protocol):
         This is quick if the cluster is already running. Raises Refusal on failure.
         """
 
-    def down(self, *, purge: bool = False) -> None:
-        """Remove the cluster. With `purge`, also delete its cached programs and images."""
+    def down(self) -> None:
+        """Remove the cluster, and nothing that holdfast cannot prove to have created."""

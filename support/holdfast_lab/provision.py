@@ -45,7 +45,7 @@ def install_missing_programs(scenarios: Collection[Set[str]], profiles: Collecti
         with _installation_lock(steps):
             optional.add([name], steps)
             if optional.is_added(name):
-                bring_up.up(lambda: systems.find_by_names(profiles), len(platform.status().nodes), platform, steps)
+                bring_up.up(lambda: systems.find_by_names(profiles), None, platform, steps)
 
     for name in needed_by(scenarios, OPTIONAL_PROGRAM_TAGS):
         if not optional.is_added(name):

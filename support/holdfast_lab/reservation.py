@@ -9,8 +9,13 @@ from contextlib import contextmanager, suppress
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.locks import UNKNOWN_HOLDER, exclusive_lock
 from holdfast.base.paths import state_dir
+from holdfast.kube import ApiError, Cluster
+from holdfast.observer import presence
+from holdfast_lab.provider import LabProvider
 
 UP = "holdfast up"
+DOWN = "holdfast down"
+_CONNECT_TIMEOUT_S = 5.0
 HELD_VARIABLE = "HOLDFAST_CLUSTER_HELD"  # tells a child process that its parent holds the cluster for it
 
 
@@ -25,13 +30,10 @@ def reserved_for(activity: str, report: Callable[[str], object]) -> Iterator[Non
     def on_contention(holder: str) -> None:
         """Report that we are waiting for the lock's holder, or raise Refusal if it is not one to wait for."""
         if not holder.startswith((UP, UNKNOWN_HOLDER)):
-            raise Refusal(
-                f"The cluster is in use by {holder}, and {activity} would interfere with it.",
-                "Wait for it to finish, or stop it with Ctrl-C.",
-                ExitCode.IN_THE_WAY,
-            )
+            raise _in_use_error(holder, activity)
         report(f"waiting for {holder} to finish")
 
+    creates_folder = not state_dir().exists()
     try:
         with exclusive_lock(state_dir() / "in-use.lock", activity, on_contention):
             os.environ[HELD_VARIABLE] = "1"
@@ -40,5 +42,28 @@ def reserved_for(activity: str, report: Callable[[str], object]) -> Iterator[Non
             finally:
                 os.environ.pop(HELD_VARIABLE, None)
     finally:
-        with suppress(OSError):  # not empty, or already removed
-            state_dir().rmdir()  # a refused command leaves no folder behind
+        if creates_folder:
+            with suppress(OSError):  # not empty
+                state_dir().rmdir()  # a refused command leaves no folder behind
+
+
+def require_no_live_run(platform: LabProvider, namespace: str = "") -> None:
+    """Raise Refusal if a run sends heartbeats to the cluster; with `namespace`, only one that tests that namespace.
+
+    This finds plain `behave` and `holdfast watch`, which do not reserve the cluster.
+    """
+    try:
+        entries = presence.entries(Cluster.connect(platform.kubeconfig, None, _CONNECT_TIMEOUT_S))
+    except (Refusal, ApiError):  # a broken cluster must still be removable
+        return
+    for entry in entries:
+        if entry.alive and (not namespace or namespace in entry.namespaces):
+            raise _in_use_error(f"the run {entry.run} (last heartbeat {entry.heartbeat_age_s:.0f} s ago)", DOWN)
+
+
+def _in_use_error(holder: str, activity: str) -> Refusal:
+    return Refusal(
+        f"The cluster is in use by {holder}, and {activity} would interfere with it.",
+        "Wait for it to finish, or stop it with Ctrl-C.",
+        ExitCode.IN_THE_WAY,
+    )

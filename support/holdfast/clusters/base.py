@@ -75,6 +75,9 @@ class NodeFaults(Protocol):
     def is_powered(self, node: str) -> bool:
         """Return whether the node is powered on."""
 
+    def why_cannot_cut_off(self, node: str) -> str:
+        """Return why this host cannot reach into the node's network, or "" if it can."""
+
     def cut_off(self, node: str, *, back_after: float) -> None:
         """Drop all packets between this node and the others, in both directions. Its processes keep running."""
 

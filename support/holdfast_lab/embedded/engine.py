@@ -40,6 +40,8 @@ class PodmanEngine:
     def unpause(self, name: str) -> None:
         self.containers.podman("unpause", name, check=False)
 
-    def execute(self, name: str, script: str, *, detached: bool = False) -> str:
-        flags = ["--detach"] if detached else []
-        return self.containers.podman("exec", *flags, name, "sh", "-c", script)
+    def why_cannot_execute(self, name: str) -> str:  # noqa: ARG002 - `podman exec` works with every node
+        return ""
+
+    def execute(self, name: str, script: str) -> str:
+        return self.containers.podman.exec(name, ["sh", "-c", script])

@@ -15,11 +15,10 @@ from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.progress import ProgressReporter
 from holdfast.clusters.base import ImageArchive
 from holdfast.programs import toolchain
-from holdfast.programs.cache import build_once, digest, keep_newest
+from holdfast.programs.cache import build_once, digest, keep_newest, mark_if_new
 from holdfast.programs.commands import CommandFailed, run
 from holdfast_lab.embedded import programs
 from holdfast_lab.embedded.layout import RUN_DIR, Folders
-from holdfast_lab.embedded.nodes import unmount_below
 from holdfast_lab.embedded.podman import Podman
 
 DEBIAN = "bookworm"
@@ -220,6 +219,7 @@ def archive(
 def _build_and_save(recipes: Sequence[Recipe], target: Path, folders: Folders, steps: ProgressReporter) -> None:
     """Build the images and save them all into the tar file `target`."""
     store = build_store(folders)
+    mark_if_new(store.root)
     _ensure_base(store, folders, steps)
     names: list[str] = []
     for recipe in recipes:
@@ -241,11 +241,3 @@ def _explain_build_failure(artifact: str) -> Iterator[None]:
             "again. Finished builds are cached.",
             ExitCode.BUILD_FAILED,
         ) from error
-
-
-def remove_store(folders: Folders) -> None:
-    """Unmount and delete the storage in which images are built."""
-    store = build_store(folders)
-    for folder in (store.root, store.run_root):
-        unmount_below(folder)
-        shutil.rmtree(folder, ignore_errors=True)

@@ -70,6 +70,12 @@ class Folders:
         return self.state / "cluster.json"
 
     @property
+    def cluster_paths(self) -> list[Path]:
+        """The files and folders that a cluster occupies in the state folder. Its record comes last."""
+        others = [self.state / name for name in ("nodes", "outside", "podman", "bootstrap-token")]
+        return [*others, self.kubeconfig, self.cluster_file]
+
+    @property
     def archives(self) -> Path:
         """The folder of built image archives."""
         return self.cache / "archives"

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import shutil
 from collections.abc import Sequence
 from ipaddress import IPv4Address
 
@@ -12,6 +13,7 @@ from holdfast_lab.embedded.layout import BRIDGE, HOST_ADDRESS, NODE_RANGE, TEST_
 
 # The lowest priority, so that any real route wins. It drops packets that would leave the host while the bridge is gone.
 BLACKHOLE_METRIC = "4294967295"
+_VETH_PREFIX = "hf-"
 
 
 def require_free_address_range() -> None:
@@ -27,21 +29,48 @@ def require_free_address_range() -> None:
             )
 
 
+def _has_bridge() -> bool:
+    return run(["ip", "link", "show", BRIDGE], check=False).returncode == 0
+
+
+def _bridge_has_address() -> bool:
+    return f'"{HOST_ADDRESS}"' in run(["ip", "-json", "address", "show", BRIDGE], check=False).stdout
+
+
+def _has_blackhole() -> bool:
+    return f"metric {BLACKHOLE_METRIC}" in run(["ip", "route", "show", "type", "blackhole", TEST_RANGE]).stdout
+
+
+def _is_bridge_foreign() -> bool:
+    """Return whether another interface has the bridge's name. holdfast's own comes with its route or its address."""
+    return _has_bridge() and not (_has_blackhole() or _bridge_has_address())
+
+
 def is_up() -> bool:
     """Return whether the cluster's bridge and blackhole route exist."""
-    bridge = run(["ip", "-json", "address", "show", BRIDGE], check=False).stdout
-    blackhole = run(["ip", "route", "show", "type", "blackhole", TEST_RANGE]).stdout
-    return HOST_ADDRESS in bridge and bool(blackhole.strip())
+    return _bridge_has_address() and _has_blackhole()
 
 
 def up() -> None:
     """Create the cluster's blackhole route and then its bridge. Idempotent."""
     require_free_address_range()
+    if _is_bridge_foreign():
+        raise Refusal(
+            f"The network interface {BRIDGE} already exists, and nothing shows that holdfast created it.",
+            "Rename or remove it, or use another host.",
+            ExitCode.UNSAFE_TARGET,
+        )
     run(["ip", "route", "replace", "blackhole", TEST_RANGE, "metric", BLACKHOLE_METRIC])
-    if run(["ip", "link", "show", BRIDGE], check=False).returncode != 0:
+    if not _has_bridge():
         run(["ip", "link", "add", BRIDGE, "type", "bridge"])
     run(["ip", "address", "replace", f"{HOST_ADDRESS}/{NODE_RANGE.rpartition('/')[2]}", "dev", BRIDGE])
     run(["ip", "link", "set", BRIDGE, "up"])
+
+
+def _own_veths() -> list[str]:
+    """Return the host's ends of the veth pairs that holdfast has attached to its bridge."""
+    links = json.loads(run(["ip", "-json", "link", "show", "master", BRIDGE], check=False).stdout or "[]")
+    return [link["ifname"] for link in links if link["ifname"].startswith(_VETH_PREFIX)]
 
 
 def is_attached(node: EmbeddedNode, pid: int) -> bool:
@@ -55,14 +84,14 @@ def is_attached(node: EmbeddedNode, pid: int) -> bool:
 
 def attach(node: EmbeddedNode, pid: int) -> None:
     """Connect a running node to the bridge with a veth pair, as eth0 with its fixed address."""
-    container_ip = _create_veth_pair(f"hf-{node.number}", pid)
+    container_ip = _create_veth_pair(f"{_VETH_PREFIX}{node.number}", pid)
     # Assign the address last: the node adds routes as soon as it sees it, which fails if the interface is still down.
     run([*container_ip, "address", "add", f"{node.address}/24", "dev", "eth0"])
 
 
 def attach_server(addresses: Sequence[str], pid: int, nodes: Sequence[EmbeddedNode]) -> None:
     """Connect an external server's container to the bridge, add routes to the pods, and then assign its addresses."""
-    container_ip = _create_veth_pair(f"hf-{addresses[0].rpartition('.')[2]}", pid)
+    container_ip = _create_veth_pair(f"{_VETH_PREFIX}{addresses[0].rpartition('.')[2]}", pid)
     # The same MAC address at every start: with a new one, the nodes' ARP caches would hide it for 8 s or more.
     run([*container_ip, "link", "set", "eth0", "address", f"02:00:{IPv4Address(addresses[0]).packed.hex(':')}"])
     for node in nodes:
@@ -73,7 +102,8 @@ def attach_server(addresses: Sequence[str], pid: int, nodes: Sequence[EmbeddedNo
 
 def _create_veth_pair(host_interface: str, pid: int) -> list[str]:
     """Connect a container to the bridge with a veth pair. Return the command prefix that runs `ip` inside it."""
-    run(["ip", "link", "delete", host_interface], check=False)  # left by a node that was just killed
+    if host_interface in _own_veths():  # left by a node that was just killed
+        run(["ip", "link", "delete", host_interface], check=False)
     run(
         [
             "ip",
@@ -102,7 +132,9 @@ def down() -> None:
 
     The kernel deletes a node's veth only some time after the node's last process has exited.
     """
-    for interface in json.loads(run(["ip", "-json", "link", "show", "master", BRIDGE], check=False).stdout or "[]"):
-        run(["ip", "link", "delete", interface["ifname"]], check=False)
+    if not shutil.which("ip") or _is_bridge_foreign():
+        return
+    for interface in _own_veths():
+        run(["ip", "link", "delete", interface], check=False)
     run(["ip", "link", "delete", BRIDGE], check=False)
     run(["ip", "route", "delete", "blackhole", TEST_RANGE, "metric", BLACKHOLE_METRIC], check=False)

@@ -40,6 +40,10 @@ class ExternalServerManager:
     def _data_folder(self, server: ExternalServerSpec) -> Path:
         return self.containers.folders.state / "outside" / server.name
 
+    def disks(self) -> list[Path]:
+        """Return the data folder of each server that has been started in this cluster."""
+        return [secrets.parent for secrets in self.containers.folders.state.glob("outside/*/secrets.json")]
+
     def _dns_folders(self) -> dict[str, Path]:
         """Return, for each node, the folder with the hosts file from which CoreDNS resolves the external servers."""
         return {node.name: self.containers.folders.node(node) / "kubernetes/outside" for node in self.containers.nodes}
@@ -103,7 +107,7 @@ class ExternalServerManager:
 
     def stop_all(self) -> None:
         """Stop every external server. Call this before clearing podman's state, which would leave them orphaned."""
-        self._remove_containers([disk.name for disk in self.containers.folders.state.glob("outside/*")])
+        self._remove_containers([disk.name for disk in self.disks()])
 
     def _remove_containers(self, names: Sequence[str]) -> None:
         for name in names:

@@ -3,24 +3,25 @@
 from __future__ import annotations
 
 import json
+import os
 import shutil
-import subprocess
 import time
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
-from holdfast.base.english import counted
 from holdfast.base.errors import ExitCode, Refusal
+from holdfast.base.files import write_atomically
 from holdfast.base.progress import ProgressReporter
 from holdfast.clusters import fault_log
 from holdfast.clusters.base import Archives, ClusterStatus, HostPrerequisite, ImageArchive, NodeState
 from holdfast.kube.client import Cluster
 from holdfast.observer.install import ensure_namespace
-from holdfast.programs import conda
+from holdfast.programs import cache, conda
 from holdfast.programs.cache import digest
-from holdfast.programs.commands import CommandFailed, run
+from holdfast.programs.commands import run
 from holdfast_lab.embedded import addons, host, images, network, platform_images, routes, seed
 from holdfast_lab.embedded.cluster import EmbeddedCluster
 from holdfast_lab.embedded.compiled import Compiled
@@ -29,11 +30,10 @@ from holdfast_lab.embedded.layout import HERE, RUN_DIR, EmbeddedNode, Folders
 from holdfast_lab.embedded.nodes import NodeContainers, unmount_below
 from holdfast_lab.embedded.outside import ExternalServerManager
 from holdfast_lab.embedded.routes import InstallRoute
-from holdfast_lab.embedded.user_objects import read_user_objects
-from holdfast_lab.node_faults import ContainerNodeFaults
+from holdfast_lab.node_faults import ContainerNodeFaults, cancel_all_timers
 
 DEFAULT_NODES = 3  # if one node fails, two are left to take over its pods
-_MAX_NAMED_OBJECTS = 5  # in one message
+_RECORD_KEYS = {"nodes", "made_of", "complete"}
 
 
 @dataclass
@@ -58,12 +58,15 @@ class EmbeddedProvider:
         return ExternalServerManager(self._containers())
 
     def _read_record(self) -> dict[str, object]:
-        """Return the saved record of how the cluster was created, or an empty dict if there is no cluster."""
+        """Return the saved record of how the cluster was created, or an empty dict if there is no cluster.
+
+        The record is written first and deleted last, so it is the proof that the cluster's files are holdfast's.
+        """
         try:
-            record: dict[str, object] = json.loads(self.folders.cluster_file.read_text())
+            record = json.loads(self.folders.cluster_file.read_text())
         except (FileNotFoundError, ValueError):
             return {}
-        return record
+        return record if isinstance(record, dict) and record.keys() >= _RECORD_KEYS else {}
 
     @property
     def route(self) -> InstallRoute:
@@ -87,7 +90,7 @@ class EmbeddedProvider:
 
     @staticmethod
     def _cluster_digest(route: InstallRoute) -> str:
-        """Return a digest of the programs and node configuration. If it changes, the cluster must be recreated."""
+        """Return a digest of the programs and node configuration. If it changes, the cluster cannot be reused."""
         return digest([route.key(), HERE / "node", HERE / "kubeadm.py", HERE / "nodes.py"])
 
     def _add_on_files(self) -> Sequence[str]:
@@ -108,6 +111,11 @@ class EmbeddedProvider:
         self._require_no_other_cluster()
         with host.cluster_lock(self.steps):
             existing_route = self.route.name if self._read_record().get("complete") else ""
+            if not existing_route:
+                if self._read_record():
+                    self.steps.say("the last `holdfast up` or `down` was interrupted; creating the cluster again")
+                    self._remove()
+                self._require_free_names()
             candidates = routes.candidates(existing_route, self.folders, self.steps.say)
             if self._is_ready_and_current(nodes):
                 self.cluster().load(archives())
@@ -115,7 +123,8 @@ class EmbeddedProvider:
                 self.steps.say(f" ok the cluster is running ({nodes} {noun})")
                 return
             route = platform_images.prepare(candidates, self.folders, self.steps, archives, nodes=not existing_route)
-            self._clear_if_outdated(nodes, route)
+            if existing_route:
+                self._require_same_programs(route)
             self._bring_up(nodes, route, archives())
 
     def _require_no_other_cluster(self) -> None:
@@ -145,59 +154,25 @@ class EmbeddedProvider:
         cluster = EmbeddedCluster(containers)
         return cluster.api_is_ready() and not cluster.not_ready()
 
-    def _clear_if_outdated(self, nodes: int, route: InstallRoute) -> None:
-        """Remove the cluster if its creation was interrupted, or if its programs, settings or node count differ."""
-        record = self._read_record()
-        if record and not record.get("complete"):
-            self.steps.say("the last `holdfast up` was interrupted; recreating the cluster")
-            self._remove()
-        elif record and (record.get("made_of") != self._cluster_digest(route) or record.get("nodes") != nodes):
-            self._require_no_user_objects(nodes, route)
-            self.steps.say(
-                "the existing cluster has different programs, settings or a different number of nodes; recreating it"
+    def _require_same_programs(self, route: InstallRoute) -> None:
+        """Raise Refusal if the existing cluster was created with other programs or node settings."""
+        if self._read_record()["made_of"] != self._cluster_digest(route):
+            raise Refusal(
+                "The embedded cluster must be recreated, because holdfast now uses other programs or settings.",
+                "Nothing was deleted. Save what you need, delete the cluster with `holdfast down`, and repeat your "
+                "command.",
+                ExitCode.IN_THE_WAY,
             )
-            self._remove()
 
-    def _require_no_user_objects(self, nodes: int, route: InstallRoute) -> None:
-        """Raise Refusal unless the cluster can be recreated without destroying something that a user has deployed."""
-        record = self._read_record()
-        if record.get("made_of") == self._cluster_digest(route):
-            problem = f"The embedded cluster must be recreated to go from {record['nodes']} to {counted(nodes, 'node')}"
-            remedy = f"Keep the cluster by passing `--nodes {record['nodes']}`, or delete it with `holdfast down`."
-        else:
-            problem = "The embedded cluster must be recreated, because holdfast now uses other programs or settings"
-            remedy = "Save what you need, delete the cluster with `holdfast down`, and repeat your command."
-        remedy = f"Nothing was deleted. {remedy}"
-
-        network.up()  # an address conflict has its own remedy, and deleting the cluster would not help
-        try:
-            user_objects = read_user_objects(self._start_for_inspection())
-        except (Refusal, CommandFailed, RuntimeError, subprocess.TimeoutExpired) as error:
-            self.steps.say(f"cannot read the existing cluster: {error}")
-            message = f"{problem}. holdfast could not check whether that would delete workloads of yours."
-            raise Refusal(message, remedy, ExitCode.IN_THE_WAY) from error
-        if user_objects:
-            named = ", ".join(user_objects[:_MAX_NAMED_OBJECTS])
-            if others := user_objects[_MAX_NAMED_OBJECTS:]:
-                named += f" and {len(others)} more"
-            message = f"{problem}. That would delete {named}, which holdfast did not create."
-            raise Refusal(message, remedy, ExitCode.IN_THE_WAY)
-
-    def _start_for_inspection(self) -> EmbeddedCluster:
-        """Return the existing cluster with its API server ready. Its nodes are started if they are off."""
-        cluster = self.cluster()
-        if cluster.api_is_ready():
-            return cluster
-        # The root folder that the cluster was created with may no longer be in the cache.
-        containers = replace(cluster.containers, root=images.node_root(self.folders, self.steps))
-        nodes_were_running = bool(containers.running())
-        started, last_write = time.time(), self._last_etcd_write()
-        with self.steps.step("starting the existing cluster to check for your workloads", usually_s=15):
-            self._start_nodes(containers)
-            cluster.wait_for_api()
-        if not nodes_were_running:
-            self._record_downtime(since=last_write, until=started)
-        return cluster
+    def _require_free_names(self) -> None:
+        """Raise Refusal if the state folder has a file that creating a cluster would overwrite."""
+        for path in self.folders.cluster_paths:
+            if os.path.lexists(path):
+                raise Refusal(
+                    f"{path} already exists, and nothing shows that holdfast created it. It was not changed.",
+                    "Move it away, or set HOLDFAST_STATE to another folder.",
+                    ExitCode.UNSAFE_TARGET,
+                )
 
     def _start_nodes(self, containers: NodeContainers) -> None:
         """Set up the network, and start the nodes that are off."""
@@ -239,6 +214,8 @@ class EmbeddedProvider:
             cluster.join()
             if not add_ons_current:
                 cluster.apply_add_ons(route, self._add_on_files())
+        # From here on the cluster can be used, so it must be repaired rather than recreated.
+        self._write_record(nodes, root, route, complete=True)
         with self.steps.step("waiting until all nodes and add-ons are ready", usually_s=15):
             cluster.wait_until_ready(since=0.0 if nodes_were_running else started)
             cluster.label_zones()
@@ -265,7 +242,6 @@ class EmbeddedProvider:
 
     def _write_record(self, nodes: int, root: Path, route: InstallRoute, *, complete: bool, add_ons: str = "") -> None:
         """Save how the cluster was created. `complete` says whether creation finished; `add_ons` is their digest."""
-        self.folders.state.mkdir(parents=True, exist_ok=True)
         record = {
             "nodes": nodes,
             "root": str(root),
@@ -274,40 +250,77 @@ class EmbeddedProvider:
             "complete": complete,
             "add_ons": add_ons,
         }
-        self.folders.cluster_file.write_text(json.dumps(record))
+        write_atomically(self.folders.cluster_file, json.dumps(record))
 
-    def down(self, *, purge: bool = False) -> None:
-        """Remove the cluster. With `purge`, also delete the cached programs and images."""
+    def down(self) -> None:
+        """Remove the cluster."""
+        with self._host_reserved(), self.steps.step("removing the cluster", usually_s=3):
+            self._remove()
+            self._remove_interrupted_builds()
+
+    def purge(self) -> None:
+        """Delete the cached programs and images. Raises Refusal while an embedded cluster runs on them."""
+        with self._host_reserved():
+            if self._read_record():
+                raise Refusal(
+                    "The cache was kept, because the embedded cluster needs it.",
+                    "Run `HOLDFAST_PLATFORM=embedded holdfast down --purge` to remove both.",
+                    ExitCode.IN_THE_WAY,
+                )
+            with self.steps.step("removing build results", usually_s=10):
+                self._remove_interrupted_builds()
+                kept = cache.purge(self.folders.cache)
+        if kept:
+            self.steps.say(
+                f"Kept in {self.folders.cache}, because nothing shows that holdfast created them: {', '.join(kept)}. "
+                "If the folder holds only the cache of a release before 0.4, delete it yourself."
+            )
+
+    @contextmanager
+    def _host_reserved(self) -> Iterator[None]:
+        """Hold the host's cluster lock for a removal, and then delete holdfast's runtime folder."""
         host.require_root()
-        RUN_DIR.mkdir(parents=True, exist_ok=True)
         self._require_no_other_cluster()
         with host.cluster_lock(self.steps):
-            with self.steps.step("removing the cluster", usually_s=3):
-                self._remove()
-                self._remove_interrupted_builds()
-            if purge:
-                with self.steps.step("removing build results", usually_s=10):
-                    images.remove_store(self.folders)
-                    shutil.rmtree(self.folders.cache, ignore_errors=True)
-        shutil.rmtree(RUN_DIR, ignore_errors=True)
+            yield
+            unmount_below(RUN_DIR)
+            shutil.rmtree(RUN_DIR, ignore_errors=True)
 
     def _remove_interrupted_builds(self) -> None:
         """Remove the working containers and mounts that a killed buildah left behind. Finished images stay cached."""
         store = images.build_store(self.folders)
+        if not cache.is_marked(store.root):
+            return
         if store.root.exists() and shutil.which("buildah"):
             run(["buildah", *store.storage_flags(), "rm", "--all"], env=store.env(), check=False)
         unmount_below(store.root)
 
     def _remove(self) -> None:
-        """Remove the cluster's containers, network and state folder."""
-        if shutil.which("podman"):
-            self._containers().remove()
+        """Remove the cluster's containers, network and files. Whatever else the state folder holds is kept."""
+        cancel_all_timers(self.name)
+        containers = self._containers()
+        if record := self._read_record():
+            # If this is interrupted, the next `up` must not start the remains.
+            write_atomically(self.folders.cluster_file, json.dumps(record | {"complete": False}))
+            if shutil.which("podman"):
+                containers.remove()
+            self._remove_files(containers.nodes)
+        elif (RUN_DIR / "owner").exists() and shutil.which("podman"):  # its state folder was deleted while it ran
+            replace(containers, folders=replace(self.folders, state=RUN_DIR)).remove()
         network.down()
+
+    def _remove_files(self, nodes: Sequence[EmbeddedNode]) -> None:
+        """Delete the recorded cluster's disks and credentials, and last the record itself."""
+        disks = [*map(self.folders.node, nodes), *self.outside.disks()]
         # Each node has tens of thousands of files. Running `rm` in parallel is faster than deleting them from Python.
-        stores = [str(path) for path in self.folders.state.glob("nodes/*")]
         with ThreadPoolExecutor() as pool:
-            list(pool.map(lambda store: run(["rm", "-rf", "--", store], check=False), stores))
-        shutil.rmtree(self.folders.state, ignore_errors=True)
+            list(pool.map(lambda disk: run(["rm", "-rf", "--one-file-system", "--", disk]), disks))
+        cache.remove(self._containers().podman.root)  # again, because podman cleans up after a container has exited
+        for path in self.folders.cluster_paths:
+            if not path.is_dir():
+                path.unlink(missing_ok=True)
+            elif not any(path.iterdir()):
+                path.rmdir()
 
     def nodes(self) -> Sequence[NodeState]:
         if not self._read_record():

@@ -60,15 +60,11 @@ def test_status_and_kubectl_answer(run: Run) -> None:
 
 
 @pytest.mark.every_time
-def test_a_cluster_with_a_users_namespace_is_not_recreated(run: Run) -> None:
-    assert run(HOLDFAST, "kubectl", "create", "namespace", "our-team").code == ExitCode.OK
-    try:
-        refused = run(HOLDFAST, "up", "--nodes", "1")
-        assert refused.code == ExitCode.IN_THE_WAY, refused.trouble
-        assert "would delete the namespace our-team, which" in refused.text  # and nothing of the shop
-        assert run(HOLDFAST, "kubectl", "get", "namespace", "our-team").code == ExitCode.OK
-    finally:
-        run(HOLDFAST, "kubectl", "delete", "namespace", "our-team", "--wait=false")
+def test_a_cluster_is_not_recreated_for_another_size(run: Run) -> None:
+    refused = run(HOLDFAST, "up", "--nodes", "1")
+    assert refused.code == ExitCode.IN_THE_WAY, refused.trouble
+    assert "The cluster has 3 nodes, and must be recreated to have 1." in refused.text
+    assert "embedded: ready" in run(HOLDFAST, "status").text
 
 
 @pytest.mark.every_time

@@ -8,9 +8,12 @@ from __future__ import annotations
 import json
 import os
 import random
+import signal
 import subprocess
 import sys
+from contextlib import suppress
 from itertools import count
+from pathlib import Path
 from typing import Any
 
 import pytest
@@ -122,3 +125,38 @@ def test_whenever_a_run_is_killed_everything_comes_back(kind: str) -> None:
         assert within(HELD_S + _JANITOR_GRACE_S + PROMISED_S, lambda: not left()), (moment, left())
         took.append(f"{moment:.1f} s: {SYSTEM_CLOCK.now() - killed:.1f} s")
     print(f"{kind}: killed after, all back after: {'; '.join(took)}")  # noqa: T201 (the figures are what it is for)
+
+
+@pytest.mark.parametrize("kind", [kind for kind in FAULTS if kind.startswith("machine-")])
+def test_a_node_comes_back_when_the_runs_systemd_unit_ends(kind: str) -> None:
+    """systemd ends a unit by killing every process in its cgroup, whatever their session."""
+    assert within(WHOLE_AGAIN_S, lambda: whole() and not left())
+    root = Path("/sys/fs/cgroup")
+    hierarchy = next(path for path in (root, root / "unified", root / "systemd") if (path / "cgroup.procs").exists())
+    unit, faults = hierarchy / f"holdfast-test-{os.getpid()}.service", EmbeddedProvider().node_faults
+    unit.mkdir()
+    run = [sys.executable, "-m", "support.tests.acceptance.killed_run", kind, "120", f"k{next(_NUMBERS)}"]
+    process = subprocess.Popen(
+        ["sh", "-c", f'echo 0 > {unit}/cgroup.procs && exec "$@"', "sh", *run], cwd=project_dir()
+    )
+
+    def end_unit() -> bool:
+        pids = (unit / "cgroup.procs").read_text().split()
+        for pid in pids:
+            with suppress(ProcessLookupError):
+                os.kill(int(pid), signal.SIGKILL)
+        return not pids
+
+    def is_down() -> bool:
+        with suppress(CommandFailed):  # the node went down between two questions
+            return bool(_machine(faults))
+        return False
+
+    try:
+        assert within(WHOLE_AGAIN_S, is_down)
+    finally:
+        assert within(PROMISED_S, end_unit)
+        process.wait()
+        unit.rmdir()
+    assert within(PROMISED_S, lambda: not _machine(faults)), _machine(faults)
+    assert within(WHOLE_AGAIN_S, lambda: whole() and not left())

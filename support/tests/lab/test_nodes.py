@@ -25,10 +25,15 @@ class KilledError(Exception):
 class Engine:
     """Knows one machine; every way to end a fault can be interrupted."""
 
+    platform = "embedded"
+
     def __init__(self, *, interrupted: bool) -> None:
         self._interrupted = interrupted
 
     def names(self) -> list[str]:
+        return [NODE.name]
+
+    def running(self) -> list[str]:
         return [NODE.name]
 
     def start(self, _: list[str]) -> None:
@@ -48,6 +53,7 @@ class Engine:
 ENDS: dict[str, Callable[[ContainerNodeFaults], None]] = {
     f"power_on-{NODE.name}-1": lambda faults: faults.power_on(NODE.name),
     f"power_on-{NODE.name}-2": lambda faults: faults.power_on_all(),
+    "power_on_all-3": lambda faults: faults.power_on_all(),
     f"reconnect-{NODE.name}-1": lambda faults: faults.reconnect(NODE.name),
     f"unfreeze-{NODE.name}-1": lambda faults: faults.unfreeze(NODE.name),
 }
@@ -59,15 +65,16 @@ def test_a_faults_marker_is_removed_only_after_it_is_reverted(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path, mark: str, interrupted: bool
 ) -> None:
     monkeypatch.setenv("HOLDFAST_STATE", str(tmp_path))
-    (tmp_path / "faults").mkdir()
-    (tmp_path / "faults" / mark).touch()
+    marker = tmp_path / ".embedded-node-faults" / mark
+    marker.parent.mkdir()
+    marker.touch()
     faults = ContainerNodeFaults(cast(Any, Engine(interrupted=interrupted)))
     if interrupted:
         with pytest.raises(KilledError):
             ENDS[mark](faults)
     else:
         ENDS[mark](faults)
-    assert (tmp_path / "faults" / mark).exists() is interrupted
+    assert marker.exists() is interrupted
 
 
 @pytest.fixture

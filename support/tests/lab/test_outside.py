@@ -81,6 +81,7 @@ def here(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Iterator[Host]:
     made = Host(tmp_path / "state")
     for module in (nodes, platform, host):
         monkeypatch.setattr(module, "RUN_DIR", tmp_path / "run")
+    monkeypatch.setattr(platform, "cancel_all_timers", lambda _: None)
     monkeypatch.setattr(Podman, "__call__", lambda storage, *words, **_: made.podman(storage, *words))
     monkeypatch.setattr(platform.shutil, "which", lambda name: name)
     monkeypatch.setattr(nodes, "unmount_below", made.unmount_below)
@@ -98,8 +99,9 @@ def here(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Iterator[Host]:
 def test_down_leaves_no_container_no_mount_and_no_data(here: Host) -> None:
     here.bring_up()
     assert (list(here.containers), len(here.mounts)) == (NAMES, 1)
+    here.provider.folders.cluster_file.write_text(json.dumps({"nodes": 3, "made_of": "", "complete": True}))
     here.provider.down()
-    assert (here.containers, here.mounts, here.provider.folders.state.exists()) == ({}, set(), False)
+    assert (here.containers, here.mounts, list(here.provider.folders.state.iterdir())) == ({}, set(), [])
 
 
 @pytest.mark.process

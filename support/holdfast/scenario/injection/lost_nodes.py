@@ -27,6 +27,8 @@ def node_loss_fault(world: World, node: str, seconds: float, way: NodeFailure | 
     """
     failure = NodeFailure.parse(way)
     if provider := world.suite.platform.node_faults:
+        if failure is NodeFailure.CUT_OFF and (reason := provider.why_cannot_cut_off(node)):
+            raise Skipped(reason)
         return NodeFault(provider, node, seconds, failure)
     if reason := world.installation.profile.unmet_need("destructive"):
         raise Skipped(reason)
