@@ -319,8 +319,9 @@ holdfast_lab/deployed.py:
   operations: delete
   own place: an example in the lab's cluster, whose namespace holdfast_lab/ownership.py checks
 holdfast_lab/docker.py:
-  operations: .delete, apply
-  own place: the lab's cluster, which `holdfast down` is asked to remove
+  operations: .delete, .delete, apply
+  own place: the lab's cluster, whose container id was recorded at its creation
+  advice: names the command that deletes a cluster of the same name
 holdfast_lab/prove.py:
   operations: .apply
   own place: an example in the lab's cluster, whose namespace holdfast_lab/ownership.py checks
