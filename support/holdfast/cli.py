@@ -4,21 +4,21 @@ from __future__ import annotations
 
 import argparse
 import contextlib
-import errno
 import os
+import signal
 import sys
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from functools import partial
 from pathlib import Path
 
+# Only what loads quickly: until `main` runs, Ctrl-C gives a traceback, and the previous run's result still stands.
+from holdfast.base import interrupts, os_errors
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.loading import gc_paused
 from holdfast.base.paths import workspace_dir
 from holdfast.base.progress import ProgressReporter
-from holdfast.clusters import lab
-from holdfast.commands import cluster_commands
 from holdfast.programs.commands import CommandFailed
-from holdfast.report.console import escape_unencodable_output
+from holdfast.report import folders, run_record
 
 DESCRIPTION = (
     "Breaks your Kubernetes platform on purpose and tells you in plain English what your customers would have noticed."
@@ -33,7 +33,7 @@ def _test(options: argparse.Namespace) -> int:
         from holdfast.commands.test import run
 
     os.environ.pop(_NOTIFY_VARIABLE, None)  # a secret that child processes must not inherit
-    if {"--dry-run", "-d"} & set(options.behave) and not options.failed:
+    if not _is_run(options):
         from holdfast.commands import profile_commands
         from holdfast.commands.test.behave_process import prefork
 
@@ -75,7 +75,7 @@ def _watch(options: argparse.Namespace) -> int:
     )
     watch = Watch(request)
     try:
-        code = _run_command(argparse.Namespace(run=lambda _: watch.run()))
+        code = _run_command(watch.run)
         if watch.record and watch.record.outcome != "not run":  # the report may have failed, as on a full disk
             return exit_code(code, watch.record, interrupted=code == ExitCode.INTERRUPTED)
         return code
@@ -322,6 +322,9 @@ def _common_options() -> argparse.ArgumentParser:
 
 def _parser() -> argparse.ArgumentParser:
     """Build the argument parser with all subcommands."""
+    from holdfast.clusters import lab
+    from holdfast.commands import cluster_commands
+
     common_options = _common_options()
     parser = argparse.ArgumentParser(prog="holdfast", description=DESCRIPTION, parents=[common_options])
     parser.add_argument("--version", action=_PrintVersion, nargs=0, help="print the version and exit")
@@ -450,10 +453,10 @@ def _parser() -> argparse.ArgumentParser:
     return parser
 
 
-def _parse(arguments: Sequence[str]) -> argparse.Namespace:
+def _parse(arguments: Sequence[str], options: argparse.Namespace | None = None) -> argparse.Namespace:
     """Parse the command line. Commands that run behave, such as `test`, get unknown arguments in `options.behave`."""
     parser = _parser()
-    options, rest = parser.parse_known_args(arguments)
+    options, rest = parser.parse_known_args(arguments, options)
     if options.command == "profile" and not options.file and len(rest) == 1 and not rest[0].startswith("-"):
         options.file = rest.pop()  # after an option, argparse takes no optional positional any more
     if rest and "behave" not in options:
@@ -466,13 +469,9 @@ def _parse(arguments: Sequence[str]) -> argparse.Namespace:
 
 def main(arguments: Sequence[str] | None = None) -> int:
     """Run the `holdfast` program and return its exit code."""
-    escape_unencodable_output()
-    options = _parse(sys.argv[1:] if arguments is None else arguments)
-    options.environment = dict(os.environ)  # the caller's, before holdfast adds to it
-    chosen = {name: getattr(options, name, None) for name in ("kubeconfig", "context", "profile")}
-    os.environ.update({f"HOLDFAST_{name.upper()}": value for name, value in chosen.items() if value is not None})
     try:
-        code = _run_command(options)
+        with interrupts.handle_signals(interrupts.raise_keyboard_interrupt, override_ignored=False):
+            code = _run_command(lambda: _parse_and_run(sys.argv[1:] if arguments is None else arguments))
         sys.stdout.flush()
     except BrokenPipeError:  # the reader has closed the pipe, as `head` does
         os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())  # for what Python still writes when it ends
@@ -480,25 +479,67 @@ def main(arguments: Sequence[str] | None = None) -> int:
     return code
 
 
-def _run_command(options: argparse.Namespace) -> int:
-    """Run the parsed command and return its exit code. Expected errors become a message on standard error."""
-    try:
+def _parse_and_run(arguments: Sequence[str]) -> int:
+    """Run a command line. A run is recorded before anything slow, and before a signal can end it."""
+    with contextlib.ExitStack() as stack:
+        with _signals_blocked():
+            options = _parse_or_record(arguments)
+            if _is_run(options):
+                record = stack.enter_context(run_record.recording(folders.run_dir_from_environment()))
+                record.writes_html = not options.no_report
+        from holdfast.report.console import escape_unencodable_output
+
+        escape_unencodable_output()
+        options.environment = dict(os.environ)  # the caller's, before holdfast adds to it
+        chosen = {name: getattr(options, name, None) for name in ("kubeconfig", "context", "profile")}
+        os.environ.update({f"HOLDFAST_{name.upper()}": value for name, value in chosen.items() if value is not None})
         return int(options.run(options))
+
+
+@contextlib.contextmanager
+def _signals_blocked() -> Iterator[None]:
+    previous = signal.pthread_sigmask(signal.SIG_BLOCK, interrupts.SIGNALS)
+    try:
+        yield
+    finally:
+        signal.pthread_sigmask(signal.SIG_SETMASK, previous)
+
+
+def _parse_or_record(arguments: Sequence[str]) -> argparse.Namespace:
+    """Parse the command line. If that of a run is invalid, record the run as refused before exiting."""
+    options = argparse.Namespace()
+    try:
+        return _parse(arguments, options)
+    except SystemExit as ending:
+        if ending.code and options.command in ("test", "watch") and "--dry-run" not in arguments:
+            with run_record.recording(folders.run_dir_from_environment()) as record:
+                record.end_without_results("The tests could not begin: the command line is invalid.")
+        raise
+
+
+def _is_run(options: argparse.Namespace) -> bool:
+    """Return whether the command runs scenarios, and so replaces the previous run's results."""
+    if options.command == "test":
+        return bool(options.failed) or {"--dry-run", "-d"}.isdisjoint(options.behave)
+    return options.command == "watch" and not options.dry_run
+
+
+def _run_command(run: Callable[[], int]) -> int:
+    """Run a command and return its exit code. Expected errors become a message on standard error."""
+    try:
+        return int(run())
     except Refusal as refusal:
         print(f"holdfast: {refusal}", file=sys.stderr)
         return refusal.exit_code
     except CommandFailed as failed:
         print(f"holdfast: a command failed: {failed}. Run `holdfast doctor` to check prerequisites.", file=sys.stderr)
         return ExitCode.PLATFORM_FAILED
+    except BrokenPipeError:
+        raise
     except OSError as error:
-        if error.errno in (errno.EACCES, errno.EROFS, errno.EEXIST, errno.ENOTDIR) and error.filename:
-            remedy = "Check the path and its permissions. To write results elsewhere, set HOLDFAST_RUN_DIR."
-            print(f"holdfast: {error.filename}: {error.strerror}. {remedy}", file=sys.stderr)
-            return ExitCode.USAGE
-        if error.errno != errno.ENOSPC:
-            raise
-        print(f"holdfast: the disk is full ({error.filename}). Free some space, then run it again.", file=sys.stderr)
-        return ExitCode.NO_DISK_SPACE
+        explained = os_errors.refusal_for(error)
+        print(f"holdfast: {explained}", file=sys.stderr)
+        return explained.exit_code
     except KeyboardInterrupt:
         print("holdfast: interrupted. You can run the same command again.", file=sys.stderr)
         return ExitCode.INTERRUPTED

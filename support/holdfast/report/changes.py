@@ -17,6 +17,7 @@ from typing import Any
 from holdfast.base.files import write_atomically
 from holdfast.base.former_names import released_fault
 from holdfast.base.locks import exclusive_lock
+from holdfast.base.progress import ProgressReporter
 from holdfast.report.folders import reports_dir
 from holdfast.report.outages import (
     FaultOutage,
@@ -36,6 +37,10 @@ _MAX_SCENARIOS = 5000  # stored in addition to those of the current run; the lea
 _MIN_RATIO = 1.25
 _MIN_DIFFERENCE_S = 0.5
 _STATUS_CHANGE_LABELS = {"failed": "Newly broken", "broken": "Newly inconclusive", "passed": "Kept again"}
+
+
+class _LaterFormat(Exception):
+    """A later release has written the file, so it must not be overwritten."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -117,10 +122,13 @@ def compare_and_store(results: Path) -> RunComparison:
     with exclusive_lock(file.with_name(f".{FILE}.lock")):
         try:
             stored = _read_outcomes(file)
-        except (OSError, ValueError, KeyError, TypeError, AttributeError):
+        except _LaterFormat:
             return RunComparison(
                 error=f"No comparison: this release cannot read {FILE}. Delete it to start a new history."
             )
+        except (OSError, ValueError, KeyError, TypeError, AttributeError):
+            ProgressReporter().say(f"{file} is damaged, so the trends start again with this run.")
+            stored = {}
         changes: list[ResultChange] = []
         history: dict[str, Sequence[StoredOutcome]] = {}
         compared = 0
@@ -243,12 +251,12 @@ def _is_clearly_longer(outage: PublishedOutage, other: PublishedOutage) -> bool:
 
 
 def _read_outcomes(file: Path) -> dict[str, list[StoredOutcome]]:
-    """Return the stored outcomes of each scenario, oldest first. Raise ValueError if the format is unsupported."""
+    """Return the stored outcomes of each scenario, oldest first."""
     if not file.exists():
         return {}
     document = json.loads(file.read_text(encoding="utf-8"))
     if document["format"] != _FORMAT:
-        raise ValueError(document["format"])
+        raise _LaterFormat
     return {key: list(map(_outcome_from_json, entries)) for key, entries in document["scenarios"].items()}
 
 

@@ -10,6 +10,7 @@ from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.paths import workspace_dir
 
 RUN_DIR_VARIABLE = "HOLDFAST_RUN_DIR"
+JUNIT_FILE = "TESTS-holdfast.xml"  # CI looks for TESTS-*.xml where behave is used
 _TIMESTAMP_FORMAT = "%Y%m%dT%H%M%SZ"  # a run folder's name starts with this
 
 
@@ -38,9 +39,19 @@ def run_dir_from_environment() -> Path | None:
 
 def require_writable_results_dir() -> None:
     """Raise `Refusal` if the results folder is not writable, so that the run does not start."""
-    if not _is_writable(folder := results_dir()):
+    require_writable(results_dir())
+
+
+def require_writable(folder: Path) -> None:
+    """Raise `Refusal` if this subfolder of the reports or of a run is not writable."""
+    if not _is_writable(folder):
         remedy = f"Set {RUN_DIR_VARIABLE} to a writable folder."
         raise Refusal(f"Results cannot be written to {folder.parent}.", remedy, ExitCode.USAGE)
+
+
+def has_results(run_dir: Path) -> bool:
+    """Return whether a run's folder has the result of at least one scenario."""
+    return any((run_dir / "results").glob("*-result.json"))
 
 
 def _is_writable(folder: Path) -> bool:
@@ -57,7 +68,7 @@ def new_run_dir(run_id: str, parent: Path | None = None) -> Path:
 
 
 def unfinished_marker_file(run_dir: Path) -> Path:
-    """Return the path of the file that exists from the start of `holdfast test` until all results are written."""
+    """Return the path of the file that exists from the start of a run until all results are written."""
     return run_dir / ".unfinished"
 
 

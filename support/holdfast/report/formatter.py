@@ -9,7 +9,6 @@ clean-ups, skip reasons, the descriptions and tags of rules, and errors outside 
 
 from __future__ import annotations
 
-import os
 import sys
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import ExitStack, contextmanager
@@ -20,11 +19,13 @@ import allure_commons
 from allure_behave.formatter import AllureFormatter
 from behave.formatter.base import Formatter
 
+from holdfast.base.errors import ExitCode
 from holdfast.base.explanation import Explanation
+from holdfast.base.os_errors import is_disk_full
 from holdfast.base.terminal import escape_for_terminal
-from holdfast.report import result_files, scenario_runs
+from holdfast.report import behave_record, scenario_runs
 from holdfast.report.console import RedactingStream, redact_statement
-from holdfast.report.folders import RUN_DIR_VARIABLE, results_dir
+from holdfast.report.folders import results_dir
 from holdfast.report.labels import RUN_ERROR_NAME
 from holdfast.report.listener import HoldfastListener, RedactingLogger, report_globally
 from holdfast.report.outcome import (
@@ -111,6 +112,36 @@ def add_checked_promises(promises: Iterable[str]) -> None:
         _active.listener.add_promise_labels(promises)
 
 
+class _FullDiskTolerantLogger(RedactingLogger):
+    """Keeps the error of a full disk for the end of the run. Raising it at once would skip the run's clean-up."""
+
+    error: OSError | None = None
+
+    def _report_item(self, item: Any) -> None:
+        with self._keeping_error():
+            super()._report_item(item)
+
+    @allure_commons.hookimpl
+    def report_attached_data(self, body: str | bytes, file_name: str) -> None:
+        with self._keeping_error():
+            super().report_attached_data(body, file_name)
+
+    @allure_commons.hookimpl
+    def report_attached_file(self, source: str, file_name: str) -> None:
+        with self._keeping_error():
+            super().report_attached_file(source, file_name)
+
+    @contextmanager
+    def _keeping_error(self) -> Iterator[None]:
+        try:
+            yield
+        except OSError as error:
+            if not is_disk_full(error):
+                raise
+            error.filename = error.filename or str(self._report_dir)
+            self.error = self.error or error
+
+
 class HoldfastFormatter(AllureFormatter):  # type: ignore[misc]
     """Writes Allure results. It must be listed before the console's formatter, so that both show redacted messages."""
 
@@ -124,13 +155,13 @@ class HoldfastFormatter(AllureFormatter):  # type: ignore[misc]
         self._runner: Any = None
         self._has_started = self.records_clean_up_errors = False
         self._reported_errors = 0
-        self._wrapping = ExitStack()
+        self._wrapping, self._recording = ExitStack(), ExitStack()
         if not self.writes:
             return
-        folder = results_dir()
-        if RUN_DIR_VARIABLE not in os.environ:
-            result_files.clear(folder)  # left by the last plain `behave`; a run folder is shared by workers, and stays
-        self.file_logger = RedactingLogger(folder)
+        # Under holdfast's runner, the run is being recorded already. behave's own runner writes its own JUnit files.
+        with behave_record.errors_as_exit_codes():
+            self._record = self._recording.enter_context(behave_record.recording(config, junit=False))
+        self.file_logger = _FullDiskTolerantLogger(results_dir())
         allure_commons.plugin_manager.register(self.listener)
         allure_commons.plugin_manager.register(self.file_logger)
         sys.stdout = cast("TextIO", RedactingStream(sys.stdout))  # behave prints errors of hooks there
@@ -192,6 +223,11 @@ class HoldfastFormatter(AllureFormatter):  # type: ignore[misc]
                 allure_commons.plugin_manager.unregister(plugin)
             if isinstance(sys.stdout, RedactingStream):
                 sys.stdout = sys.stdout.stream
+            with self._recording:
+                if self.file_logger.error:
+                    raise self.file_logger.error
+                if self._record:
+                    behave_record.end(self._record, self.config, ExitCode.OK)  # every error has its result by now
         self.close_stream()
 
     def close_stream(self) -> None:
@@ -228,6 +264,8 @@ class HoldfastFormatter(AllureFormatter):  # type: ignore[misc]
         _print_details(self.listener.outages)
         simplify_behave_error(scenario)
         redact_statement(scenario)
+        if self.file_logger.error:  # further results would be lost too
+            runner.config.stop = failed = True
         return failed
 
     def _record_clean_up_errors(self, context: Any) -> None:

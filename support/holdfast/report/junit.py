@@ -17,13 +17,13 @@ from xml.etree.ElementTree import Element, ElementTree, SubElement, indent
 
 from behave.reporter.base import Reporter
 
-from holdfast.report.folders import results_dir
+from holdfast.report.folders import JUNIT_FILE, results_dir
 from holdfast.report.labels import RUN_ERROR_NAME, RUN_ERRORS_GROUP
 from holdfast.report.redaction import redact, replace_control_characters
 from holdfast.report.stored_explanation import explanation_in
 from holdfast.report.verdict import read_raw_results
 
-FILE = "TESTS-holdfast.xml"  # CI looks for TESTS-*.xml where behave is used
+FILE = JUNIT_FILE
 # Allure status -> JUnit element, and the attribute that counts it.
 _ELEMENTS = {"failed": ("failure", "failures"), "broken": ("error", "errors"), "skipped": ("skipped", "skipped")}
 _LOCATION = re.compile(r"(?P<file>.+\.feature):(?P<line>\d+)")

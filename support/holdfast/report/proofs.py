@@ -8,6 +8,7 @@ from dataclasses import asdict, dataclass, field
 from datetime import UTC, datetime
 from pathlib import Path
 
+from holdfast.base.progress import ProgressReporter
 from holdfast.report.folders import reports_dir
 from holdfast.report.redaction import redact
 
@@ -41,5 +42,10 @@ def store_proof(sabotage: str, caught: bool, messages: Sequence[str], folder: Pa
 def read_proofs(folder: Path | None = None) -> dict[str, Proof]:
     """Return the last stored result of each sabotage, by its id."""
     files = (folder or reports_dir() / "proofs").glob("*.json")
-    proofs = [Proof(**json.loads(file.read_text(encoding="utf-8"))) for file in sorted(files)]
+    proofs = []
+    for file in sorted(files):
+        try:
+            proofs.append(Proof(**json.loads(file.read_bytes())))
+        except (OSError, ValueError, TypeError):
+            ProgressReporter().say(f"{file} is damaged. The catalogue leaves it out.")
     return {proof.sabotage: proof for proof in proofs}

@@ -20,13 +20,14 @@ from functools import cache
 from pathlib import Path
 from typing import IO, cast
 
+from holdfast.base.english import counted
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.files import write_atomically
 from holdfast.base.locks import exclusive_lock
 from holdfast.base.paths import cache_dir, shipped_dir
 from holdfast.base.progress import ProgressReporter
 from holdfast.programs import toolchain
-from holdfast.report import allure_view, excerpt
+from holdfast.report import allure_view, excerpt, run_record
 from holdfast.report.environment import write_environment as write_environment
 from holdfast.report.folders import reports_dir, run_dir_from_environment
 from holdfast.report.verdict import parse_result
@@ -108,6 +109,7 @@ def build(
             write_environment(input_dir, {"Evidence": notice})
             ProgressReporter().say(notice)
         history = history or reports_dir() / "history.jsonl"
+        _drop_damaged_lines(history)
         if history_marker.exists():
             history = write_atomically(Path(folder) / "history.jsonl", _history_of_other_runs(history, results_dir))
         variables = {
@@ -134,6 +136,25 @@ def build(
     return write_atomically(output, page)
 
 
+def _drop_damaged_lines(history: Path) -> None:
+    """Remove the lines of Allure's history that are not whole runs, because the renderer would fail on them."""
+    content = history.read_bytes() if history.exists() else b""
+    lines = content.splitlines()
+    intact = [line for line in lines if _is_history_entry(line)]
+    if len(intact) < len(lines):
+        dropped = counted(len(lines) - len(intact), "damaged line")
+        ProgressReporter().say(f"Removed {dropped} from {history}. The other runs stay in the history.")
+    if (repaired := b"".join(line + b"\n" for line in intact)) != content:
+        write_atomically(history, repaired.decode())
+
+
+def _is_history_entry(line: bytes) -> bool:
+    try:
+        return isinstance(json.loads(line.decode())["testResults"], dict)
+    except (ValueError, KeyError, TypeError):
+        return False
+
+
 def _history_of_other_runs(history: Path, results_dir: Path) -> str:
     """Return Allure's history without the run of these results, which would otherwise be its own predecessor."""
     own_ids = {parse_result(json.loads(file.read_bytes())).page_id for file in results_dir.glob("*-result.json")}
@@ -142,22 +163,17 @@ def _history_of_other_runs(history: Path, results_dir: Path) -> str:
 
 
 def build_run(run_dir: Path, *, run_name: str, first_page: FirstPage = "") -> Path:
-    """Render a run's results as `index.html` in its folder and in `reports/latest`, and return the latter's path.
-
-    A plain `behave` run has no folder of its own, so its report goes only to `reports/latest`.
-    """
-    latest = reports_dir() / "latest" / "index.html"
-    latest.unlink(missing_ok=True)  # if rendering fails, an earlier report must not be mistaken for this one
-    if run_dir == reports_dir():
-        return build(run_dir / "results", latest, run_name=run_name, first_page=first_page)
-    page = build(run_dir / "results", run_dir / "index.html", run_name=run_name, first_page=first_page)
-    return write_atomically(latest, page.read_text(encoding="utf-8"))
-
-
-def remove_pages(folder: Path) -> None:
-    """Delete the report and the catalogue in a folder, so that they are not mistaken for those of a later run."""
-    for name in ("index.html", "catalogue.html"):
-        (folder / name).unlink(missing_ok=True)
+    """Render a run's results as `index.html` in its output folders, and return the path to show to the user."""
+    with run_record.output_folders(run_dir) as folders:
+        for folder in folders:  # if rendering fails, an earlier report must not be mistaken for this one
+            (folder / "index.html").unlink(missing_ok=True)
+    with tempfile.TemporaryDirectory(prefix="holdfast-report-") as scratch:
+        page = build(run_dir / "results", Path(scratch, "index.html"), run_name=run_name, first_page=first_page)
+        html = page.read_text(encoding="utf-8")
+    with run_record.output_folders(run_dir) as folders:  # another run may have begun meanwhile
+        for folder in folders:
+            write_atomically(folder / "index.html", html)
+    return folders[-1] / "index.html"
 
 
 def newest_results() -> Path:

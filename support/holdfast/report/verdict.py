@@ -17,6 +17,7 @@ from typing import Any, Literal
 from allure_commons.utils import md5
 
 from holdfast.base.english import counted
+from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.explanation import Explanation
 from holdfast.base.plain_text import parse_message
 from holdfast.report.labels import RUN_ERROR_NAME
@@ -389,8 +390,19 @@ def read_failed_attempts(folder: Path) -> dict[str, list[ScenarioResult]]:
 
 def _read_all_attempts(folder: Path) -> list[dict[str, Any]]:
     """Return the JSON of every Allure result in a folder, ordered by end time."""
-    raw_results = [json.loads(file.read_text(encoding="utf-8")) for file in folder.glob("*-result.json")]
+    raw_results = [_read_attempt(file) for file in folder.glob("*-result.json")]
     return sorted(raw_results, key=_end_time_key)
+
+
+def _read_attempt(file: Path) -> dict[str, Any]:
+    """Return the JSON of one Allure result. Raise Refusal if it is damaged, because it may have been a failure."""
+    try:
+        raw_result: dict[str, Any] = json.loads(file.read_bytes())
+        if raw_result.keys() >= {"name", "status"}:
+            return raw_result
+    except (OSError, ValueError, AttributeError):
+        pass
+    raise Refusal(f"The result {file} is damaged.", "Run the tests again.", ExitCode.BUILD_FAILED)
 
 
 def judge(

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import contextlib
 from collections.abc import Mapping
 from dataclasses import replace
 from functools import cache
@@ -13,13 +12,14 @@ from holdfast.base.errors import Refusal
 from holdfast.base.feature_files import features_of
 from holdfast.base.files import write_atomically
 from holdfast.base.paths import is_user_feature
+from holdfast.base.progress import ProgressReporter
 from holdfast.clusters import lab
-from holdfast.report import first_page, folders, report
+from holdfast.report import first_page, folders, report, run_record
 from holdfast.report.catalogue_page import CatalogueRow, SabotageSummary, own_tests_status, render
 from holdfast.report.changes import compare_and_store
 from holdfast.report.chat import messages
 from holdfast.report.commands import read_commands
-from holdfast.report.exports.document import document_of, document_without_results
+from holdfast.report.exports.document import document_of
 from holdfast.report.exports.files import write_exports
 from holdfast.report.feature_text import protect_stored_names
 from holdfast.report.labels import RUN_ERROR_NAME, bare_name_of, system_of
@@ -27,12 +27,11 @@ from holdfast.report.metrics import read_latencies, read_resource_usage
 from holdfast.report.model import read_run
 from holdfast.report.outages import read_fault_outages
 from holdfast.report.proofs import read_proofs
-from holdfast.report.summary import escape_markdown, summary
+from holdfast.report.summary import summary
 from holdfast.report.verdict import PromiseResults, RunVerdict, ScenarioResult, judge, read_raw_results, read_results
 from holdfast.runner.on_request import promises_on_request
 from holdfast.runner.tags import promise_ids
 
-UNFINISHED = "The run has not finished: it is still in progress, has crashed, or was killed."
 _SUMMARY = "summary.md"
 _MAX_RUNS_SEARCHED = 30  # how many runs are searched for a promise's latest verdict: about a month of nightly runs
 
@@ -96,25 +95,21 @@ def coverage_lines(verdict: RunVerdict) -> list[str]:
 
 def finalize_run(run_dir: Path) -> RunVerdict:
     """Compute and return a run's verdict, record it for the report, and write the summary and the exports."""
+    unfinished = folders.unfinished_marker_file(run_dir).exists()  # first, because the run may end meanwhile
     protect_stored_names(read_raw_results(run_dir / "results"))
     verdict = read_run_verdict(run_dir / "results")
-    if unfinished := folders.unfinished_marker_file(run_dir).exists():
-        verdict = replace(
-            verdict, other_errors=[*verdict.other_errors, ScenarioResult(RUN_ERROR_NAME, "broken", (), UNFINISHED)]
-        )
+    if unfinished:
+        error = ScenarioResult(RUN_ERROR_NAME, "broken", (), run_record.UNFINISHED)
+        verdict = replace(verdict, other_errors=[*verdict.other_errors, error])
     record_verdict_in_report(run_dir, verdict)
     results = run_dir / "results"
     run, changes = read_run(results, verdict), compare_and_store(results)
     summary_text, exported = summary(run, changes.differences), document_of(run, changes, finished=not unfinished)
-    for folder in _output_folders(run_dir):
-        write_atomically(folder / _SUMMARY, summary_text)
-        write_exports(folder, exported)
+    with run_record.output_folders(run_dir) as output_folders:
+        for folder in output_folders:
+            write_atomically(folder / _SUMMARY, summary_text)
+            write_exports(folder, exported)
     return verdict
-
-
-def _output_folders(run_dir: Path) -> set[Path]:
-    """Return the folders that get a run's output files. A run of plain `behave` has only reports/latest."""
-    return {run_dir, folders.reports_dir() / "latest"} - {folders.reports_dir()}
 
 
 def chat_message_for_run(run_dir: Path) -> str:
@@ -124,17 +119,6 @@ def chat_message_for_run(run_dir: Path) -> str:
         return ""
     commands = [messages.escape_slack(str(command)) for command in read_commands(results)]
     return "\n".join([*commands, messages.run_result_message(read_run_verdict(results), read_fault_outages(results))])
-
-
-def write_placeholder_report(message: str) -> None:
-    """Replace the latest summary, report and exports with a message that says why this run has no results.
-
-    Otherwise the files of an earlier run would be mistaken for this run's.
-    """
-    with contextlib.suppress(OSError):  # the console has already shown the message
-        write_exports(folders.latest_dir(), document_without_results(message, finished=message != UNFINISHED))
-        write_atomically(folders.reports_dir() / "latest" / _SUMMARY, f"{escape_markdown(message)}\n")
-        write_atomically(folders.reports_dir() / "latest" / "index.html", first_page.render_without_results(message))
 
 
 def build_report(run_dir: Path, verdict: RunVerdict) -> Path:
@@ -147,8 +131,9 @@ def build_report(run_dir: Path, verdict: RunVerdict) -> Path:
     def build_pages() -> str:
         """Write the catalogue page, and return the HTML of the report's first page."""
         catalogue = catalogue_page(verdict, run_dir.name)
-        for folder in _output_folders(run_dir):
-            write_atomically(folder / "catalogue.html", catalogue)
+        with run_record.output_folders(run_dir) as output_folders:
+            for folder in output_folders:
+                write_atomically(folder / "catalogue.html", catalogue)
         return first_page.render(run, compare_and_store(results), read_latencies(results), read_resource_usage(run_dir))
 
     try:
@@ -225,7 +210,11 @@ def _latest_verdicts(scenarios: Mapping[str, list[str]]) -> dict[str, tuple[Prom
     runs = sorted((folders.reports_dir() / "runs").glob("*/results"), reverse=True)
     regular_runs = [results for results in runs if not any(mark in results.parent.name for mark in ("-s-", "-h-"))]
     for results in regular_runs[:_MAX_RUNS_SEARCHED]:
-        verdict = read_run_verdict(results, scenarios)
+        try:
+            verdict = read_run_verdict(results, scenarios)
+        except Refusal as refusal:
+            ProgressReporter().say(f"{refusal.sentence} The catalogue leaves that run out.")
+            continue
         for promise in dict.fromkeys(entry.id for entry in verdict.judged):
             if (promise_results := verdict.for_promise(promise)).state != "not checked":
                 latest.setdefault(promise, (promise_results, results.parent.name))

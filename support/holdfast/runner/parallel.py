@@ -20,13 +20,12 @@ from multiprocessing.connection import Connection, wait
 from typing import Any
 
 from holdfast.base.interrupts import SECOND_INTERRUPT_HINT, handle_signals, raise_keyboard_interrupt
-from holdfast.base.terminal import HEARTBEAT_THREAD
+from holdfast.base.terminal import HEARTBEAT_THREAD, write
 from holdfast.clusters import choice
 from holdfast.kube.authentication import RENEWAL_THREAD
-from holdfast.report import result_files
+from holdfast.report.behave_record import recorded
 from holdfast.report.child_output import redacted_descriptor
 from holdfast.report.dead_workers import report_lost_scenario
-from holdfast.report.folders import RUN_DIR_VARIABLE, reports_dir, results_dir
 from holdfast.runner.console.workers import WorkersConsole
 from holdfast.runner.empty_run_guard import NothingRunGuard
 from holdfast.runner.feature_targets import target_of_feature
@@ -73,7 +72,6 @@ class ParallelRunner(HoldfastRunner):
         if self._why_one_process:
             _print_and_flush(f"Running in one process, in the order of the files, because {self._why_one_process}.\n")
             return super().run_all()
-        _prepare_results()
         order = plan_run_order(self.features, self.config, seed_from())
         if not (order.parallel or order.serial):
             return self._run_nothing()
@@ -84,6 +82,7 @@ class ParallelRunner(HoldfastRunner):
         self._run_reporters()
         return failed
 
+    @recorded
     def run(self) -> bool:
         """Run behave, undo any redirection of the output afterwards, and return whether the run failed."""
         with ExitStack() as self._redacting:
@@ -151,6 +150,7 @@ class _WorkerPool:
         self._workers: list[_Worker] = []
         self._idle: list[_Worker] = []
         self._failed = self._header_printed = False
+        self._full_disk: OSError | None = None
         self._last_worker_number = 0
         self._max_workers = 1 if not order.parallel else min(self._jobs, len(order.parallel))
         self._order, self._cluster_choice, self._lanes = order, cluster_choice, Lanes()
@@ -189,7 +189,10 @@ class _WorkerPool:
             except KeyboardInterrupt:
                 self._handle_interrupt()
             finally:
+                self._dismiss_workers()
                 self._scheduler.release_capacity()
+        if self._full_disk:
+            raise self._full_disk
         return self._failed
 
     def _reserve_host_early(self) -> None:
@@ -236,7 +239,7 @@ class _WorkerPool:
         self._assign_work()
 
     def _handle_message(self, worker: _Worker, kind: str, *payload: Any) -> None:
-        """Handle a worker's message: "begun", "red" (a step failed), "done" (a scenario finished) or "ended"."""
+        """Handle a worker's message: "begun", "red" (a step failed), "done" (a scenario), "disk full" or "ended"."""
         if kind == "begun":
             worker.begun = True
             if not self._header_printed:  # every worker prints the same header
@@ -253,6 +256,9 @@ class _WorkerPool:
             self._record_result(worker, state)
             if has_target:
                 _print_and_flush(worker.take_deferred_output() + output)
+        elif kind == "disk full":
+            self._full_disk = payload[0]
+            self._clear_queues()
         else:
             failed, output = payload
             worker.ended = True
@@ -364,6 +370,8 @@ class _WorkerPool:
                 self._clear_queues()  # the run's own hook failed, or the run was stopped: nothing more can be run
             return
         self._failed = True
+        if self._full_disk:
+            return
         output = worker.take_deferred_output() + worker.console.read_and_clear()
         if not worker.begun and code > 0:
             self._exit_on_startup_failure(code, output)
@@ -418,6 +426,13 @@ class _WorkerPool:
         while self._workers:
             self._poll_workers()
 
+    def _dismiss_workers(self) -> None:
+        """Make the workers that an error has left behind clean up and exit. They would wait for work forever."""
+        for worker in self._workers:
+            worker.channel.close()
+            if worker.process:
+                worker.process.terminate()
+
     def _kill_workers(self) -> None:
         for worker in self._workers:
             worker.process.kill()
@@ -429,16 +444,8 @@ class _WorkerPool:
         return feature, feature.walk_scenarios()[unit.scenario]
 
 
-def _prepare_results() -> None:
-    """Make all workers share one results folder. If it is the default folder, clear the previous run's results."""
-    if RUN_DIR_VARIABLE not in os.environ:
-        result_files.clear(results_dir())
-        os.environ[RUN_DIR_VARIABLE] = str(reports_dir())
-
-
 def _print_and_flush(text: str) -> None:
-    sys.stdout.write(text)
-    sys.stdout.flush()
+    write(sys.stdout, text)  # if nobody reads it any more, the workers must still be stopped
 
 
 def _obstacle_to_workers(config: Any, team_hooks: set[str]) -> str:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import fcntl
+import multiprocessing
 import os
 import signal
 import sys
@@ -16,7 +17,9 @@ from behave.formatter._registry import make_formatters
 from behave.reporter.base import Reporter
 from behave.runner import ModelRunner
 
-from holdfast.base.interrupts import debounced, raise_keyboard_interrupt
+from holdfast.base.errors import ExitCode
+from holdfast.base.interrupts import CALLER_VARIABLE, debounced, raise_keyboard_interrupt, terminate_with_parent
+from holdfast.base.os_errors import is_disk_full
 from holdfast.base.settings import WORKER_VARIABLE
 from holdfast.report.redaction import redact
 from holdfast.runner.console.events import EventFile
@@ -48,7 +51,8 @@ class WorkerOutput:
     def read_and_clear(self) -> str:
         """Return the buffered output with secrets masked, and empty the buffer."""
         for stream in (sys.stdout, sys.stderr, self._stdout):
-            stream.flush()
+            with contextlib.suppress(OSError):  # the buffer is a file, and the disk may be full
+                stream.flush()
         self._file.seek(0)
         text = self._file.read()
         self._file.truncate(0)  # writers append, wherever that is then
@@ -66,15 +70,36 @@ class _ParentReporter(Reporter):  # type: ignore[misc]
 
     def feature(self, feature: Any) -> None:
         """Send the finished scenario's result and output to the parent. In a worker, each feature has one scenario."""
-        self._channel.send(("done", self.key, pack(feature, self.scenario), self._console.read_and_clear()))
+        _send(self._channel, "done", self.key, pack(feature, self.scenario), self._console.read_and_clear())
 
     def end(self) -> None:
         """Do nothing, because the parent prints the summary."""
 
 
+def _send(channel: Connection, *message: object) -> None:
+    """Send a message to the parent. If that was killed, the worker must still reach its clean-up."""
+    with contextlib.suppress(OSError):
+        channel.send(message)
+
+
 def run_worker(runner: ModelRunner, number: int, channel: Connection, console: WorkerOutput, first_key: Key) -> None:
     """Run a worker: `before_all`, then each scenario that the parent assigns, then `after_all`."""
+    try:
+        _work(runner, number, channel, console, first_key)
+    except OSError as error:
+        if not is_disk_full(error):
+            raise
+        _send(channel, "disk full", error)
+        raise SystemExit(int(ExitCode.NO_DISK_SPACE)) from None
+    except KeyboardInterrupt:  # outside a scenario, where behave does not catch it
+        raise SystemExit(int(ExitCode.INTERRUPTED)) from None
+
+
+def _work(runner: ModelRunner, number: int, channel: Connection, console: WorkerOutput, first_key: Key) -> None:
     os.environ[WORKER_VARIABLE] = str(number)
+    if parent := multiprocessing.parent_process():
+        os.environ[CALLER_VARIABLE] = str(parent.pid)
+        terminate_with_parent()
     # Ctrl-C reaches every process of a terminal. Ignore it: the parent sends one SIGTERM, which stops gracefully.
     signal.signal(signal.SIGINT, signal.SIG_IGN)
     console.redirect()
@@ -85,7 +110,7 @@ def run_worker(runner: ModelRunner, number: int, channel: Connection, console: W
     _wrap_before_all(runner, reporter, channel, console)
     _report_failures_early(runner, channel, console)
     failed = runner.run_model(_assigned_features(runner, reporter, channel, first_key))
-    channel.send(("ended", bool(failed), console.read_and_clear()))
+    _send(channel, "ended", bool(failed), console.read_and_clear())
 
 
 def _wrap_before_all(
@@ -100,7 +125,7 @@ def _wrap_before_all(
         # The parent repeats a signal sent to the process group.
         signal.signal(signal.SIGTERM, debounced(raise_keyboard_interrupt))
         runner.config.reporters[:] = [reporter]
-        channel.send(("begun", console.read_and_clear()))
+        _send(channel, "begun", console.read_and_clear())
 
     runner.hooks["before_all"] = before_all
 
@@ -115,8 +140,7 @@ def _report_failures_early(runner: ModelRunner, channel: Connection, console: Wo
     def after_scenario(context: Any, scenario: Any) -> None:
         try:
             if any(step.status.name == "failed" for step in scenario.all_steps):
-                with contextlib.suppress(OSError):  # the parent was killed
-                    channel.send(("red", console.read_and_clear()))
+                _send(channel, "red", console.read_and_clear())
         finally:  # also when a signal comes just now
             if clean_up:
                 clean_up(context, scenario)
@@ -134,6 +158,6 @@ def _assigned_features(
         reporter.key, reporter.scenario = key, feature.walk_scenarios()[key[1]]
         yield with_only_scenario(feature, reporter.scenario)
         try:
-            key = None if runner.aborted else channel.recv()
+            key = None if runner.aborted or runner.config.stop else channel.recv()
         except (EOFError, OSError):  # the parent was killed
             key = None

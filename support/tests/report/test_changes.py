@@ -160,12 +160,20 @@ def test_other_targets_scenarios_and_skips_do_not_change_the_baseline(run):
     assert words(run("failed")) == ["Newly broken (PG-102): Away for <too> long."]
 
 
-@pytest.mark.parametrize("text", ["", "[]", '{"format": 2}', '{"format": 1, "scenarios": {"a": [{"run": null}]}}'])
-def test_a_file_that_cannot_be_read_is_named_and_left_alone(run, tmp_path, text):
+def test_the_file_of_a_later_release_is_named_and_left_alone(run, tmp_path):
+    (tmp_path / "latest").mkdir()
+    (file := tmp_path / "latest" / changes.FILE).write_text('{"format": 2}')
+    assert "Delete it" in changes.compare_and_store(run()).no_changes_message
+    assert file.read_text() == '{"format": 2}'
+
+
+@pytest.mark.parametrize("text", ["", "[]", '{"format": 1, "sce', '{"format": 1, "scenarios": {"a": [{"run": null}]}}'])
+def test_a_damaged_file_is_named_and_the_trends_start_again(run, tmp_path, capfd, text):
     (tmp_path / "latest").mkdir()
     (file := tmp_path / "latest" / changes.FILE).write_text(text)
-    assert "Delete it" in changes.compare_and_store(run()).no_changes_message
-    assert file.read_text() == text
+    assert words(run()) == []
+    assert f"{file} is damaged" in capfd.readouterr().err
+    assert words(run("failed")) == ["Newly broken (PG-102): Away for <too> long."]
 
 
 def test_a_limit_that_the_profile_has_changed_stands_beside_its_promise(run):

@@ -210,7 +210,7 @@ def test_a_run_folder_gets_its_page_and_the_newest_is_found(tmp_path: Path, monk
         return output
 
     monkeypatch.setattr(report, "build", render)
-    monkeypatch.setattr(report, "reports_dir", lambda: tmp_path)
+    monkeypatch.setattr(folders, "reports_dir", lambda: tmp_path)
     (tmp_path / "run").mkdir()
     latest = report.build_run(tmp_path / "run", run_name="nightly")
     assert latest == tmp_path / "latest" / "index.html"
@@ -228,7 +228,8 @@ def test_the_newest_results_are_rendered(tmp_path: Path, monkeypatch: pytest.Mon
         return output
 
     monkeypatch.setattr(report, "build", render)
-    monkeypatch.setattr(report, "reports_dir", lambda: tmp_path)
+    for module in (report, folders):
+        monkeypatch.setattr(module, "reports_dir", lambda: tmp_path)
     for folder, at in (
         (tmp_path / "runs" / "a" / "results", 2000),
         (tmp_path / "results", 3000 if newer == "plain" else 1),

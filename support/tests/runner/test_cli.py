@@ -60,4 +60,4 @@ def test_a_full_disk_prints_no_traceback(capsys: pytest.CaptureFixture[str], mon
 
     monkeypatch.setattr(choice, "choose_cluster", fill)
     assert cli.main(["status"]) == ExitCode.NO_DISK_SPACE
-    assert "disk is full (some-file)" in capsys.readouterr().err
+    assert "disk is full, so some-file could not be written" in capsys.readouterr().err

@@ -126,7 +126,8 @@ def test_the_command_continues_the_last_run_and_tells_chat_and_workflow_how_it_e
     (home / "features/a.feature").rename(home / "features/postgres/a.feature").write_text(f"@PG-101{FEATURE}")
 
     def at_home(words: list[str], environment: dict[str, str]) -> int:
-        return behave(home, Path(environment[folders.RUN_DIR_VARIABLE]), ALONE, *words, "features", **variables).code
+        words = [*words, "-D", "done=", "features"]  # as in a runner pod, whose run the command has recorded
+        return behave(home, Path(environment[folders.RUN_DIR_VARIABLE]), ALONE, *words, **variables).code
 
     def test(name: str, *, failed: bool) -> int:
         monkeypatch.setenv("HOLDFAST_RUN", name)

@@ -10,6 +10,7 @@ import atexit
 import multiprocessing
 import os
 import runpy
+import signal
 import subprocess
 import sys
 import threading
@@ -57,6 +58,7 @@ class _Fork:
     def _run_child(self, receiver: Connection) -> None:
         """Wait for the arguments, then run behave in the workspace, in a new process group."""
         os.setpgid(0, 0)
+        signal.signal(signal.SIGTERM, signal.SIG_DFL)  # as in a new process
         self._sender.close()
         os.chdir(workspace := workspace_dir())
         with gc_paused():

@@ -41,6 +41,7 @@ from holdfast.observer.distributions import PodPython
 from holdfast.observer.install import NAMESPACE
 from holdfast.profiles import Profile
 from holdfast.programs import optional
+from holdfast.report.behave_record import FINISHED_IDS_KEY
 from holdfast.report.folders import RUN_DIR_VARIABLE
 from holdfast.report.report import write_environment
 from holdfast.runner import formatter_setup
@@ -50,7 +51,7 @@ from holdfast.runner.in_cluster.job import POD_WORKDIR, RunnerJob, require_job_p
 from holdfast.runner.order import SEED_VARIABLE, seed_from, selected_scenario_tags
 from holdfast.runner.rbac import groups_for_tags
 from holdfast.runner.reading import allure_plan, selection
-from holdfast.runner.rerun import FAILED_STEP_SUFFIX, FINISHED_IDS_KEY
+from holdfast.runner.rerun import FAILED_STEP_SUFFIX
 
 _SERVICE_ACCOUNT_DIR = "/var/run/secrets/kubernetes.io/serviceaccount"
 _TEST_PLAN = "testplan.json"  # its name in the pod

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import os
 from collections.abc import Callable, Sequence
-from contextlib import nullcontext, suppress
+from contextlib import nullcontext
 from pathlib import Path
 from typing import Any
 
@@ -20,15 +20,15 @@ from holdfast.base.stops import STOP_REASON_PREFIX
 from holdfast.base.terminal import HEARTBEAT, activity
 from holdfast.clusters import choice
 from holdfast.commands.test import behave_process
-from holdfast.report import folders, junit, report, result_files
-from holdfast.report.attempts import read_failed_results
+from holdfast.report import behave_record, folders, placeholders, report, result_files, run_record
 from holdfast.report.caveats import read_caveats
 from holdfast.report.chat import announcements, messages
 from holdfast.report.commands import read_commands
 from holdfast.report.dead_workers import report_run_failure
 from holdfast.report.environment import LEFTOVER_DATA_PROPERTY, read_environment
+from holdfast.report.run_record import RunRecord
 from holdfast.report.summary import post_to_webhook
-from holdfast.report.verdict import RunVerdict, read_raw_results
+from holdfast.report.verdict import RunVerdict
 from holdfast.runner import conclusion, formatter_setup, rerun, workspace
 from holdfast.runner.order import DEFAULT_JOBS, SEED_VARIABLE
 from holdfast.runner.reading import allure_plan, selection
@@ -68,53 +68,59 @@ def test(
         _notify(notify, messages.escape_slack(message), progress)
 
     config = None
-    record_no_results(conclusion.UNFINISHED, config, render=render)  # what stays if it is killed
-    try:
-        with gc_paused():
-            behave_arguments = selection.prepare_behave_arguments(arguments)
-            config = selection.parse_behave_config(behave_arguments)
-            _write_junit_error(conclusion.UNFINISHED, config)
-            selection.validate_arguments(behave_arguments)
-        runner = config.defaults["runner"]
-        if runner != "default" and not runner.startswith(("holdfast.", "behave.", "support.running.")):
-            progress.say(f"`holdfast test` has its own runner. To use yours, {runner}, run plain `behave`.")
-        code, run_dir = _prepare_and_run(
-            behave_arguments,
-            nodes,
-            jobs,
-            seed,
-            progress,
-            announce,
-            failed=failed,
-            in_cluster=in_cluster,
-            render=render,
-            run_behave=run_behave,
-        )
-    except Refusal as refusal:
-        announce(record_no_results(f"The tests could not begin: {refusal}", config, render=render))
-        raise
-    if not any((run_dir / "results").glob("*-result.json")):  # a refused run has none
-        folders.unfinished_marker_file(run_dir).unlink(missing_ok=True)
-        announce(
-            record_no_results(f"Nothing was checked: the tests ended with exit code {code}.", config, render=render)
-        )
-        return code
-    report_error = ""
-    try:
-        with HEARTBEAT.during("judging the results"):
-            return _conclude(run_dir, code, config, progress, render=render)
-    except Refusal as refusal:
-        report_error = f"\n\n{messages.escape_slack(f'There is no report. {refusal}')}"
-        raise
-    finally:
-        if notify:
-            _notify(notify, conclusion.chat_message_for_run(run_dir) + report_error, progress)
+    with run_record.recording(folders.run_dir_from_environment()) as record:
+        record.writes_html = render
+        record.publish_unfinished()
+        try:
+            with gc_paused():
+                behave_arguments = selection.prepare_behave_arguments(arguments)
+                config = selection.parse_behave_config(behave_arguments)
+                if config.junit:
+                    record.junit_files = _junit_files(config)
+                    record.publish_unfinished()
+                selection.validate_arguments(behave_arguments)
+            runner = config.defaults["runner"]
+            if runner != "default" and not runner.startswith(("holdfast.", "behave.", "support.running.")):
+                progress.say(f"`holdfast test` has its own runner. To use yours, {runner}, run plain `behave`.")
+            code, run_dir = _prepare_and_run(
+                record,
+                behave_arguments,
+                nodes,
+                jobs,
+                seed,
+                progress,
+                announce,
+                failed=failed,
+                in_cluster=in_cluster,
+                render=render,
+                run_behave=run_behave,
+            )
+        except Refusal as refusal:
+            announce(run_record.refusal_message(refusal))
+            raise
+        if code == ExitCode.NO_DISK_SPACE or not folders.has_results(run_dir):  # a refused run has none
+            announce(behave_record.no_results_message(code))
+            behave_record.end(record, config, code)
+            return code
+        report_error = ""
+        try:
+            with HEARTBEAT.during("judging the results"):
+                return _conclude(record, run_dir, code, config, progress, render=render)
+        except Refusal as refusal:
+            report_error = f"\n\n{messages.escape_slack(f'There is no report. {refusal}')}"
+            raise
+        finally:
+            if notify and record.has_ended:
+                _notify(notify, conclusion.chat_message_for_run(run_dir) + report_error, progress)
+            elif notify:
+                announce(run_record.UNFINISHED)
 
 
 test.__test__ = False  # type: ignore[attr-defined]  # pytest takes functions of this name for tests
 
 
 def _prepare_and_run(
+    record: RunRecord,
     arguments: Sequence[str],
     nodes: int | None,
     jobs: int | None,
@@ -135,7 +141,7 @@ def _prepare_and_run(
     last_dir, failed_folders = rerun.last_run() if failed else (None, None)
     requested_dir = folders.run_dir_from_environment()
     folders.require_writable_results_dir()
-    if requested_dir and not failed and any((requested_dir / "results").glob("*-result.json")):
+    if requested_dir and not failed and folders.has_results(requested_dir):
         message = f"{folders.RUN_DIR_VARIABLE} names {requested_dir}, which holds the results of another run."
         raise Refusal(message, "Name a new folder, or continue that run with --failed.", ExitCode.USAGE)
     target = choice.choose_and_export(progress.say)
@@ -147,7 +153,6 @@ def _prepare_and_run(
         hooks.prepared(target, RunRequest(settings.run, arguments, nodes, failed_folders, render), progress),
     ):
         run_dir = last_dir or requested_dir or folders.new_run_dir(settings.run)
-        run_dir.mkdir(parents=True, exist_ok=True)
         environment = {folders.RUN_DIR_VARIABLE: str(run_dir), "HOLDFAST_RUN": settings.run}
         if seed is not None:
             environment[SEED_VARIABLE] = str(seed)
@@ -162,14 +167,12 @@ def _prepare_and_run(
         if not wants_workers:
             behave_arguments += ["-D", DEFAULT_JOBS]
         behave_arguments += [argument for argument in arguments if argument != workspace.RUNNER]
-        # --failed misses what a killed run never reached.
-        if last_dir and folders.unfinished_marker_file(last_dir).exists():
-            report_run_failure(selection.parse_behave_config(arguments), last_dir / "results", _KILLED)
-        folders.unfinished_marker_file(run_dir).touch()
+        was_killed = last_dir is not None and folders.unfinished_marker_file(last_dir).exists()
+        record.use_folder(run_dir)
+        if was_killed:  # --failed misses what that run never reached
+            report_run_failure(selection.parse_behave_config(arguments), run_dir / "results", _KILLED)
         if render:
             report.preload_renderer()
-        else:
-            report.remove_pages(run_dir)  # with --failed, they show the attempt before
         with (
             record_resource_usage(run_dir, target.connect, profiles),
             announcements.forwarding_messages(run_dir / "results", announce),
@@ -182,22 +185,11 @@ def _prepare_and_run(
     return code, run_dir
 
 
-def record_no_results(message: str, config: Any, *, render: bool) -> str:
-    """Replace the previous run's outcome files with `message`, so that CI reads no stale results. Return `message`."""
-    conclusion.write_placeholder_report(message)
-    if not render:
-        with suppress(OSError):  # a read-only folder is reported when the run starts
-            report.remove_pages(folders.latest_dir())
-    _write_junit_error(message, config)
-    return message
-
-
-def _write_junit_error(message: str, config: Any) -> None:
-    """Write a JUnit file that reports `message` as an error, if JUnit output is enabled."""
-    if config and config.junit:
-        with suppress(OSError):  # the message is on the console too
-            for file in _junit_files(config):
-                junit.write_run_error(message, file)
+def record_no_results(message: str, _config: Any, *, render: bool) -> None:
+    """End the run without results, and publish `message` in their place."""
+    with run_record.recording(folders.run_dir_from_environment()) as record:
+        record.writes_html = render
+        record.end_without_results(message)
 
 
 def _junit_files(config: Any) -> set[Path]:
@@ -206,7 +198,7 @@ def _junit_files(config: Any) -> set[Path]:
     has_own_configuration = workspace.FORMATTER not in config.defaults.get("format", ())
     if has_own_configuration and config.junit_directory == config.defaults.get("junit_directory"):
         directories.add("reports/latest")
-    return {workspace_dir() / folder / junit.FILE for folder in directories}
+    return {workspace_dir() / folder / folders.JUNIT_FILE for folder in directories}
 
 
 def _notify(address: str, text: str, progress: ProgressReporter) -> None:
@@ -245,14 +237,34 @@ def _behave_in_cluster(
 
 
 def rebuild_report() -> int:
-    """Rebuild the newest run's report and the promise catalogue page."""
+    """Build the report and the catalogue page of the run that began last, or of the one in $HOLDFAST_RUN_DIR."""
     progress = ProgressReporter()
+    run_dir = _run_to_report()
     report.preload_renderer()
-    newest = report.newest_results()
-    verdict = conclusion.finalize_run(newest.parent)
-    _print_verdict(verdict, newest.parent, progress)
-    _print_report_paths(conclusion.build_report(newest.parent, verdict), progress)
+    verdict = conclusion.finalize_run(run_dir)
+    _print_verdict(verdict, run_dir, progress)
+    _print_report_paths(conclusion.build_report(run_dir, verdict), progress)
     return ExitCode.OK
+
+
+def _run_to_report() -> Path:
+    """Return the folder of the run to report on. Raise Refusal if it has no results: no earlier run stands in."""
+    last, requested = run_record.read_last_run(), folders.run_dir_from_environment()
+    if last is None or (requested and last.folder and not last.is_in(requested)):
+        run_dir = report.newest_results().parent
+        if not folders.has_results(run_dir):
+            problem = f"There are no results in {run_dir / 'results'}."
+            raise Refusal(problem, "Run `holdfast test` first.", ExitCode.NOTHING_RUN)
+        return run_dir
+    if last.folder and not last.why_no_results and folders.has_results(last.folder):
+        return last.folder
+    reason = last.why_no_results or run_record.UNFINISHED
+    if last.folder and not last.why_no_results and not folders.unfinished_marker_file(last.folder).exists():
+        reason = f"{last.folder / 'results'} was deleted."
+    placeholders.write(
+        folders.latest_dir(), reason, finished=bool(last.id) and reason != run_record.UNFINISHED, html=True
+    )
+    raise Refusal(f"The last run has no results. {reason}", "", ExitCode.NOTHING_RUN)
 
 
 def show_catalogue() -> int:
@@ -266,7 +278,9 @@ def show_catalogue() -> int:
     return ExitCode.OK
 
 
-def _conclude(run_dir: Path, code: int, config: Any, progress: ProgressReporter, *, render: bool) -> int:
+def _conclude(
+    record: RunRecord, run_dir: Path, code: int, config: Any, progress: ProgressReporter, *, render: bool
+) -> int:
     """Print a finished run's verdict, write its JUnit file and report, and return the final exit code.
 
     These always agree on whether the run has passed.
@@ -276,13 +290,8 @@ def _conclude(run_dir: Path, code: int, config: Any, progress: ProgressReporter,
     if code == ExitCode.OK and not verdict.green:
         progress.say(f"behave exited with code 0, but the results show a problem: {verdict.failure_reasons}")
         code = ExitCode.PROMISE_BROKEN
-    if code not in (ExitCode.OK, ExitCode.NOTHING_RUN, ExitCode.COMMAND_FAILED) and not read_failed_results(results):
-        reason = "See the console output." if verdict.checked else "No scenario with the id of a promise was run."
-        report_run_failure(config, results, f"The run failed with exit code {code}.\n{reason}")
-    if config.junit:
-        for file in _junit_files(config):
-            junit.write(read_raw_results(results), file)
-    folders.unfinished_marker_file(run_dir).unlink(missing_ok=True)
+    reason = "See the console output." if verdict.checked else "No scenario with the id of a promise was run."
+    behave_record.end(record, config, code, reason)
     verdict = conclusion.finalize_run(run_dir)
     for folder in formatter_setup.allure_folders(config):  # behave has exported, but not the results added since
         result_files.export(results, workspace_dir() / folder)

@@ -2,16 +2,19 @@
 
 from __future__ import annotations
 
+import os
 from pathlib import Path
 from typing import TextIO
 
 from holdfast.base.terminal import write
+from holdfast.report import run_record
 from holdfast.report.folders import unfinished_marker_file
 from holdfast.report.left_records import read_left_notices
 
 
 def print_left_data(results: Path, stream: TextIO) -> None:
     """List the test data that a run of plain behave has left behind. `holdfast test` prints its own list."""
-    if not unfinished_marker_file(results.parent).exists():
+    record = run_record.current()
+    if (record and record.process == os.getpid()) or not unfinished_marker_file(results.parent).exists():
         for notice in read_left_notices(results):
             write(stream, f"Note: {notice}\n")
