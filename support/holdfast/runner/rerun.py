@@ -10,6 +10,7 @@ from typing import Any
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.report import report
 from holdfast.report.attempts import read_failed_results
+from holdfast.report.behave_record import FINISHED_IDS_KEY, ONLY_FAILED_KEY
 from holdfast.report.dead_workers import report_lost_scenario
 from holdfast.report.folders import results_dir, watch_marker_file
 from holdfast.report.labels import history_id_of
@@ -17,9 +18,7 @@ from holdfast.report.redaction import redact
 from holdfast.report.verdict import parse_result
 from holdfast.runner.earlier_selections import drop_previously_omitted_steps
 
-ARGUMENTS = ("-D", "only_failed=yes")  # for behave; HOLDFAST_RUN_DIR names the folder of the run
-# For behave's -D: the comma-separated ids of the scenarios that a lost runner pod had finished.
-FINISHED_IDS_KEY = "done"
+ARGUMENTS = ("-D", f"{ONLY_FAILED_KEY}=yes")  # for behave; HOLDFAST_RUN_DIR names the folder of the run
 TEAM_FEATURES = "*"  # in a set of feature folders: the user's own features, which run for any profile
 FAILED_STEP_SUFFIX = ".red"  # the suffix of the file that records a failed step, in the results folder
 
@@ -50,7 +49,7 @@ def deselect_finished(features: Iterable[Any], config: Any) -> None:
 
     A scenario that had a failed step when its pod was lost is reported, and is not run again.
     """
-    failed = read_failed_results(results_dir()) if config.userdata.getbool("only_failed") else None
+    failed = read_failed_results(results_dir()) if config.userdata.getbool(ONLY_FAILED_KEY) else None
     if failed is None and FINISHED_IDS_KEY not in config.userdata:
         return
     scenarios: list[Any] = []

@@ -30,7 +30,8 @@ from holdfast.failover.external import opt_in
 from holdfast.kube.errors import api_errors_as_refusals
 from holdfast.profiles import GENERAL_FOLDERS, load_profile, profile_names
 from holdfast.profiles.systems import SYSTEMS
-from holdfast.report import junit, result_files
+from holdfast.report import result_files
+from holdfast.report.behave_record import recorded
 from holdfast.report.commands import has_failed_command
 from holdfast.report.console import RunnerNameFilter, escape_unencodable_output
 from holdfast.report.feature_text import protect_features
@@ -81,6 +82,7 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
         use_language(config.lang)
         sys.stdout = cast(TextIO, RunnerNameFilter(sys.stdout))
 
+    @recorded
     def run(self) -> bool:
         """Run behave, and return whether the run failed.
 
@@ -90,14 +92,12 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
             sys.stdout = sys.stdout.stream
         escape_unencodable_output()
         terminate_with_parent()
-        self._write_placeholder_junit("The run ended before its results were written.\nThe console says why.")
         try:
             with self._loading, api_errors_as_refusals():
                 self._loading.enter_context(gc_paused())
                 failed = self._run_on_console() if self.has_console else bool(super().run())
             results = results_dir()
         except Refusal as refusal:
-            self._write_placeholder_junit(f"The tests could not begin: {refusal}")
             sys.stdout.flush()
             sys.stderr.write(f"{refusal}\n")
             raise SystemExit(int(refusal.exit_code)) from refusal
@@ -144,11 +144,6 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
     def _consoles(self) -> list[ConsoleFormatter]:
         """Return the formatters of this run that are holdfast's console."""
         return [formatter for formatter in self.formatters if isinstance(formatter, ConsoleFormatter)]
-
-    def _write_placeholder_junit(self, message: str) -> None:
-        """With --junit, write a JUnit file with this error, so that CI never picks up the file of an earlier run."""
-        if self.config.junit and not self.config.dry_run:
-            junit.write_run_error(message, Path(self.config.junit_directory) / junit.FILE)
 
     def setup_paths(self) -> None:
         """Find the project's folder. Features use the workspace's hooks and steps, unless they have their own."""

@@ -21,7 +21,7 @@ from holdfast.commands.watch.coordinator import ADDRESS_VARIABLE, Coordinator
 from holdfast.failover.external.command import program_name
 from holdfast.profiles import Profile, load_profile, profile_names
 from holdfast.profiles.watch import WatchLimits, parse_duration
-from holdfast.report import folders
+from holdfast.report import folders, run_record
 from holdfast.report.commands import CommandRecord, record_file
 from holdfast.report.model import read_run
 from holdfast.report.stored_secrets import read_secrets
@@ -71,18 +71,17 @@ class Watch:
 
     def run(self) -> int:
         """Measure the change, build the report, and return the exit code."""
-        request = self._request
-        try:
-            planned = self._plan()
-        except Refusal as refusal:
-            if not request.dry_run:
-                run.record_no_results(f"The watch could not begin: {refusal}", None, render=request.render)
-            raise
-        if request.dry_run:
-            self._print_plan(planned)
+        if self._request.dry_run:
+            self._print_plan(self._plan())
             return ExitCode.OK
-        folders.require_writable_results_dir()
-        features = plan.write_project(folders.latest_dir() / "watch", planned, self._limits)
+        with run_record.recording(folders.run_dir_from_environment()) as record:
+            record.writes_html = self._request.render
+            planned = self._plan()
+            with run_record.watch_project_dir() as project_dir:
+                return self._measure(plan.write_project(project_dir, planned, self._limits))
+
+    def _measure(self, features: Sequence[Path]) -> int:
+        request = self._request
         # These tags replace any that the team's configuration selects.
         arguments = [*map(str, features), "--tags=not @wip", "--no-summary", *(["--junit"] if request.junit else [])]
         code = run.test(
