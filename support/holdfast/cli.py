@@ -375,8 +375,7 @@ def _parser() -> argparse.ArgumentParser:
         "--nodes",
         type=int,
         choices=(1, 3),
-        default=3,
-        help="number of nodes of the cluster that holdfast creates or recreates (default: %(default)s)",
+        help="number of nodes, if holdfast has to create its cluster (default: 3)",
     )
     test.add_argument(
         "--jobs",

@@ -27,6 +27,7 @@ from holdfast.base.locks import exclusive_lock
 from holdfast.base.paths import cache_dir, shipped_dir
 from holdfast.base.progress import ProgressReporter
 from holdfast.programs import toolchain
+from holdfast.programs.cache import mark_if_new
 from holdfast.report import allure_view, excerpt, run_record
 from holdfast.report.environment import write_environment as write_environment
 from holdfast.report.folders import reports_dir, run_dir_from_environment
@@ -214,6 +215,7 @@ def install() -> Path:
     complete_marker = install_dir / ".complete"
     if complete_marker.exists():
         return install_dir
+    mark_if_new(install_dir)
     install_dir.mkdir(parents=True, exist_ok=True)
     with exclusive_lock(install_dir.with_suffix(".lock")):  # two runs may finish at the same time
         if not complete_marker.exists():
