@@ -19,13 +19,13 @@ Feature: Automatic failover of a database
       And the data that the database has confirmed is still there
 
     @PG-102 @PG-104 @critical @disruptive
-    Scenario: Writes resume and nothing is lost when the primary database crashes and later all its servers restart
+    Scenario: Writes resume and nothing is lost when the primary database crashes
+      After a crash the pod stays, and the server starts again in it.
+
       When the primary database crashes
       Then the database accepts writes again within 30 seconds
       And the database is healthy again within 120 seconds
       And the data that the database has confirmed is still there
-      When every database server is restarted
-      Then the data that the database has confirmed is still there
 
   Rule: Even in a slow failover no confirmed data is lost, and there is only one primary
 
@@ -63,3 +63,13 @@ Feature: Automatic failover of a database
       Then the database accepts writes again within 10 seconds
       And the database is healthy again within 120 seconds
       And the data that the database has confirmed is still there
+
+  Rule: Confirmed data also survives a restart of all servers after a crash
+
+    @PG-104 @critical @disruptive
+    Scenario: Nothing is lost when the primary database crashes and later all its servers restart
+      When the primary database crashes
+      Then the database is healthy again within 120 seconds
+      And the data that the database has confirmed is still there
+      When every database server is restarted
+      Then the data that the database has confirmed is still there

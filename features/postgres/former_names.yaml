@@ -37,6 +37,7 @@ failover.feature:
   rules:
     Data can be saved again soon after the loss of the primary, and no confirmed data is lost: Data can be saved again soon after the loss of the leader, and nothing confirmed is lost
     Even in a slow failover no confirmed data is lost, and there is only one primary: Also after a slow takeover nothing confirmed is lost, and only one database leads
+    Confirmed data also survives a restart of all servers after a crash: Data can be saved again soon after the loss of the leader, and nothing confirmed is lost
     A planned change of primary or a lost replica interrupts writes for only a few seconds: A planned change or a lost copy interrupts nobody for more than a few seconds
   steps:
     the primary database is killed without warning: the leading database is killed without warning
@@ -55,7 +56,9 @@ failover.feature:
   scenarios:
     Writes resume and nothing is lost when the primary database is killed without warning:
       name: Saving goes on and nothing is lost when the leading database is killed without warning
-    Writes resume and nothing is lost when the primary database crashes and later all its servers restart:
+    Writes resume and nothing is lost when the primary database crashes:
+      name: Saving goes on and nothing is lost when the leading database crashes
+    Nothing is lost when the primary database crashes and later all its servers restart:
       name: Saving goes on and nothing is lost when the leading database crashes and later all databases restart
     A replica takes over when the primary database hangs, and there are never two primaries:
       name: Another database takes over when the leader hangs, and only one leads

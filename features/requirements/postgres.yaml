@@ -58,7 +58,7 @@ requirements:
   judged_by: [accepts writes again, accepts new data again]
   formerly:
     Data can be saved again soon after the leading database crashes:
-      Saving goes on and nothing is lost when the leading database crashes and later all databases restart
+      Saving goes on and nothing is lost when the leading database crashes
     Data can be saved again soon after the leading database is killed without warning:
       Saving goes on and nothing is lost when the leading database is killed without warning
 - id: PG-103

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import difflib
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import cache
 from pathlib import Path
@@ -50,7 +50,7 @@ class DocumentItem:
     promises: tuple[str, ...]
     deviation: str = ""  # how the tests deviate from the document
     tag: str = ""  # the tag that selects only its scenarios
-    tag_is_fallback: bool = False  # written as `fallback_tag`: a team's own tag of the same name wins
+    tag_is_fallback: bool = False  # written as `fallback_tag`: the name may be in use by a team
     includes: str = ""  # the heading under which the document lists the tests of this script
     untested: str = ""  # what the document asks for here and has never been run
 
@@ -108,7 +108,7 @@ def _listed_ids(entry: Any) -> list[str]:
     return list(entry.get("ids", ()) if isinstance(entry, dict) else entry)
 
 
-def promise_ids_by_tag(disabled_fallbacks: Collection[str] = ()) -> Mapping[str, Sequence[str]]:
+def promise_ids_by_tag() -> Mapping[str, Sequence[str]]:
     """Return the tags that stand for several promises, with their ids: the priorities and the tags of scripts.
 
     A fallback tag gives way if any catalogue has the same name as a tag, a priority or an id.
@@ -120,7 +120,7 @@ def promise_ids_by_tag(disabled_fallbacks: Collection[str] = ()) -> Mapping[str,
     for document_item in document_items():
         if not document_item.tag_is_fallback:
             regular[document_item.tag] = list(document_item.promises)
-        elif document_item.tag not in disabled_fallbacks and document_item.tag not in promises():
+        elif document_item.tag not in promises():
             fallbacks[document_item.tag] = list(document_item.promises)
     return {tag: ids for tag, ids in (fallbacks | regular).items() if tag}
 

@@ -7,7 +7,7 @@ import contextlib
 import io
 import re
 from collections.abc import Iterable, Iterator
-from functools import cache, lru_cache
+from functools import lru_cache
 from pathlib import Path
 from typing import Any
 
@@ -18,7 +18,6 @@ from holdfast.base import own_needs
 from holdfast.base.feature_settings import configured_files, configured_language
 from holdfast.base.paths import feature_dirs, is_user_feature, shipped_dir, workspace_dir
 from holdfast.base.releases import upgrade_table
-from holdfast.base.topics import SHIPPED_TOPIC_PREFIX, TOPICS
 
 _BYTE_ORDER_MARKS = (
     ((codecs.BOM_UTF32_LE, codecs.BOM_UTF32_BE), "utf-32"),
@@ -64,15 +63,9 @@ class _Parser(Parser):  # type: ignore[misc]
             numbered_line.line = self.line
 
     def parse_tags(self, line: str) -> list[Any]:
-        """Parse a line of tags, and replace the tags of earlier releases with their current names.
-
-        In a shipped feature, a topic tag gets the prefix "all." if the team's features use the same tag.
-        """
+        """Parse a line of tags, and replace the tags of earlier releases with their current names."""
         tags = super().parse_tags(line)
-        new_names = dict(upgrade_table("tags"))
-        if TOPICS.keys() & tags and not is_user_feature(self.filename):
-            for topic in team_topic_tags():
-                new_names[topic] = SHIPPED_TOPIC_PREFIX + topic
+        new_names = upgrade_table("tags")
         return [type(tag)(new_names.get(tag, tag), tag.line) for tag in tags]
 
     def parse(self, text: str, filename: str) -> Any:
@@ -88,20 +81,14 @@ class _Parser(Parser):  # type: ignore[misc]
         return feature
 
 
-def team_topic_tags() -> frozenset[str]:
-    """Return the topic tags, such as "failover", that the team's own features use."""
-    return _find_topic_tags(workspace_dir() / "features")
-
-
-@cache
-def _find_topic_tags(folder: Path) -> frozenset[str]:
-    """Return the topic tags in the team's features below a folder. It searches the text, so malformed files count."""
+def team_tags_as_written() -> set[str]:
+    """Return the tags in the team's files below features/. It searches the text, so malformed files count."""
     tags: set[str] = set()
-    for file in filter(is_user_feature, _find_feature_files(folder)):
+    for file in filter(is_user_feature, _find_feature_files(workspace_dir() / "features")):
         with contextlib.suppress(OSError):
-            for line in re.findall(r"^\s*@[^#\n]*", read_unicode_text(file, errors="replace"), re.MULTILINE):
+            for line in re.findall(r"^[^\S\n]*@[^#\n]*", read_unicode_text(file, errors="replace"), re.MULTILINE):
                 tags.update(re.findall(r"@([^\s@]+)", line))
-    return frozenset(tags & TOPICS.keys())
+    return tags
 
 
 def read_unicode_text(file: Path, errors: str = "strict") -> str:

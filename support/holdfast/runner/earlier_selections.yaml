@@ -7,8 +7,6 @@ outages:  # a step that takes every member of a store down -> the scenarios that
 tags:  # a current tag -> the tag that its scenarios had then
   needs.redis.failover: needs.redis.sentinel
 
-together: [PG-104, PG-105]  # where a scenario has both, they could not be selected separately
-
 names:  # of all scenarios
   - Data can be saved again soon after the leading database crashes
   - Data can be saved again soon after the leading database is killed without warning

@@ -115,7 +115,9 @@ def after_step(context: Any, step: Any) -> None:
     except Refusal:
         context.scenario.continue_after_failed_step = False
         raise
-    shared_faults.decide_whether_to_continue(context.scenario, step)
+    shared_faults.decide_whether_to_continue(
+        context.scenario, step, is_harmless=lambda action: step_faults.declared_faults_of(action, world).hits == []
+    )
     world.ending = any(step is other for other in list(context.scenario.all_steps)[-2:-1])
 
 

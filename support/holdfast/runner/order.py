@@ -68,6 +68,11 @@ def disruption_level_of(tags: Collection[str]) -> int:
     return max((rank for tag, rank in _DISRUPTION_LEVELS.items() if tag in tags), default=0)
 
 
+def injects_faults(scenario: Any) -> bool:
+    """Return whether a scenario is tagged @disruptive or @destructive."""
+    return not {"disruptive", "destructive"}.isdisjoint(scenario.effective_tags)
+
+
 def plan_run_order(features: Sequence[Any], config: Any, seed: int) -> RunOrder:
     """Shuffle the selected scenarios with the seed, and split them into parallel and serial ones."""
     units: list[WorkUnit] = []

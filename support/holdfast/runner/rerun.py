@@ -16,7 +16,6 @@ from holdfast.report.folders import results_dir, watch_marker_file
 from holdfast.report.labels import history_id_of
 from holdfast.report.redaction import redact
 from holdfast.report.verdict import parse_result
-from holdfast.runner.earlier_selections import drop_previously_omitted_steps
 
 ARGUMENTS = ("-D", f"{ONLY_FAILED_KEY}=yes")  # for behave; HOLDFAST_RUN_DIR names the folder of the run
 TEAM_FEATURES = "*"  # in a set of feature folders: the user's own features, which run for any profile
@@ -66,8 +65,6 @@ def deselect_finished(features: Iterable[Any], config: Any) -> None:
                 config, scenario, f'The step "{step}" failed, and the details were lost with the runner pod.'
             )
             scenario.mark_skipped()
-        elif failed and (message := drop_previously_omitted_steps(scenario, failed[history_id].get("description", ""))):
-            sys.stdout.write(f"{message}\n")
 
 
 def _warn_about_renamed(failed: Mapping[str, Any], existing: set[str]) -> None:

@@ -37,12 +37,20 @@ from holdfast.report.console import RunnerNameFilter, escape_unencodable_output
 from holdfast.report.feature_text import protect_features
 from holdfast.report.folders import require_writable_results_dir, results_dir
 from holdfast.report.labels import separate_duplicates, system_of
-from holdfast.runner import formatter_setup, outline_rows, shared_faults, team_hooks, workspace
+from holdfast.runner import (
+    earlier_selections,
+    formatter_setup,
+    on_request,
+    outline_rows,
+    shared_faults,
+    team_hooks,
+    workspace,
+)
 from holdfast.runner.console.formatter import ConsoleFormatter
-from holdfast.runner.feature_targets import may_run, target_of_feature
+from holdfast.runner.feature_targets import expand_for_targets, may_run, target_of_feature
 from holdfast.runner.order import disruption_level_of, selected_scenarios
 from holdfast.runner.own_steps import readings_of
-from holdfast.runner.reading import allure_plan, mistakes, selection, topics
+from holdfast.runner.reading import allure_plan, behave_settings, mistakes, selection, unrequested_faults
 from holdfast.runner.reading.spelling import normalize_undefined_steps
 from holdfast.runner.reporters import replace_reporters
 from holdfast.runner.rerun import deselect_finished
@@ -79,6 +87,8 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
         self.team_hooks: set[str] = set()
         self._allure_folders: list[Path] = []
         self._has_default_paths = config.paths == (config.defaults.get("paths") or [])
+        self._has_no_paths = not config.paths
+        self._lists_steps = "about" in config.userdata  # `holdfast steps`, a dry run that selects nothing
         use_language(config.lang)
         sys.stdout = cast(TextIO, RunnerNameFilter(sys.stdout))
 
@@ -229,8 +239,8 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
             raise Refusal(f"A step is defined twice: {error}.", "Reword or remove yours.", ExitCode.USAGE) from error
 
     def _applicable_features(self, features: Iterable[Any]) -> list[Any]:
-        """Return the features or locations that apply to a selected profile. In a dry run, return all of them."""
-        profiles = [] if self.config.dry_run else [load_profile(name) for name in profile_names()]
+        """Return the features or locations that apply to a selected profile."""
+        profiles = [] if self._lists_steps else [load_profile(name) for name in profile_names()]
         return [feature for feature in features if not profiles or may_run(feature.filename, profiles)]
 
     def run_with_paths(self) -> bool:
@@ -239,6 +249,7 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
         The checks come first, because loading hooks and steps takes almost five seconds.
         """
         if self.uses_holdfast:
+            behave_settings.require_valid()
             if not self.config.dry_run:
                 selection.validate_config(self.config, shipped=False)
                 require_writable_results_dir()
@@ -262,9 +273,9 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
             return bool(super().run_model(features))
         selection.extend_name_filter(self.config, self.features)
         separate_duplicates(self.features)
-        allure_plan.deselect_unplanned(self.features, sys.stdout.write)
-        topics.hide_conflicting_topics(self.features, self.config)
-        shared_faults.assign_steps_to_promises(self.features, self.config)
+        shared_faults.assign_steps_to_promises(self.features)
+        if not self._lists_steps:
+            self._narrow_selection()
         applicable = self._applicable_features(self.features) if self.uses_holdfast else self.features
         selectable = [
             feature for feature in applicable if selection.may_be_selected(Path(feature.filename), self.config)
@@ -272,13 +283,14 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
         normalize_undefined_steps(self._selected_scenarios(applicable), the_step_registry)
         self._reject_mistakes(selectable)
         if self.config.dry_run:
-            protect_features(self.features)
-            return self._dry_run()
-        if "before_features" in self.hooks:
+            self._bind_targets_without_cluster()
+        elif "before_features" in self.hooks:
             self.features = self.hooks["before_features"](self.features, self.config)
         self._deselect_other_systems()
         protect_features(self.features)
         deselect_finished(self.features, self.config)
+        if self.config.dry_run:
+            return self._dry_run()
         outline_rows.remember_selection(self.features)
         if self.loaded_environment is not None:
             reject_faults_without_configuration(self._selected_scenarios())
@@ -292,6 +304,29 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
         finally:
             for folder in self._allure_folders:
                 result_files.export(results_dir(), folder)
+
+    def _narrow_selection(self) -> None:
+        """Apply the test plan, and leave out or refuse the shipped faults that the selection does not ask for."""
+        allure_plan.deselect_unplanned(self.features, sys.stdout.write)
+        earlier_selections.deselect_newer_faults(self.features, self.config, sys.stdout.write)
+        if not self.uses_holdfast:
+            return
+        applicable = self._applicable_features(self.features)
+        if self._has_no_paths:
+            unrequested_faults.deselect_under_plain_behave(applicable, self.config, sys.stdout.write)
+        unrequested_faults.reject_selection_by_team_tags(
+            applicable, self.config, names_paths=not self._has_default_paths
+        )
+
+    def _bind_targets_without_cluster(self) -> None:
+        """For a dry run, do what `before_features` does in a run. Without a profile, any feature may be meant."""
+        if self._lists_steps or not self.uses_holdfast:
+            return
+        profiles = {name: load_profile(name) for name in profile_names()}
+        if profiles:
+            self.features = expand_for_targets(self.features, profiles)
+        if unrequested := on_request.deselect_unrequested(self.features, profiles, self.config):
+            sys.stdout.write(f"Left out, because {on_request.REASON}: {', '.join(unrequested)}.\n")
 
     def _reject_mistakes(self, features: list[Any]) -> None:
         """Raise Refusal if a step would be left out or cannot be done, and then report the undefined steps too."""
@@ -329,7 +364,17 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
         """Do a dry run, and return whether it failed.
 
         It reports whether all steps are defined, instead of behave's summary, which would say that nothing passed.
+        Raises Refusal if no scenario is selected.
         """
+        without_target = [feature for feature in self.features if target_of_feature(feature).skip_reason]
+        reasons = [
+            target_of_feature(scenario.feature).skip_reason for scenario in self._selected_scenarios(without_target)
+        ]
+        sys.stdout.writelines(f"Skipped: {reason}.\n" for reason in dict.fromkeys(reasons))
+        for feature in without_target:
+            feature.mark_skipped()
+        if self.uses_holdfast and not (self._lists_steps or self._selected_scenarios()):
+            raise Refusal("No scenario is selected.", "Check the paths, --tags and --name.", ExitCode.NOTHING_RUN)
         summaries = [reporter for reporter in self.config.reporters if isinstance(reporter, SummaryReporter)]
         self.config.reporters[:] = [reporter for reporter in self.config.reporters if reporter not in summaries]
         failed = bool(super().run_model())

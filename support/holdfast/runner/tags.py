@@ -10,7 +10,7 @@ import difflib
 import re
 import sys
 import tomllib
-from collections.abc import Collection, Iterable
+from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass
 from datetime import date
 from functools import cache
@@ -26,15 +26,13 @@ from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.feature_files import features_of
 from holdfast.base.paths import is_user_feature, workspace_dir
 from holdfast.base.releases import upgrade_table
-from holdfast.base.topics import SHIPPED_TOPIC_PREFIX, TOPICS
+from holdfast.base.topics import TOPICS
 from holdfast.profiles.model import STORE_NEEDS
 from holdfast.profiles.overrides import Lacks
 from holdfast.profiles.own import own_sections
 from holdfast.profiles.stores import DATABASE, KINDS, is_noun, nouns_of
 from holdfast.report.labels import REQUIREMENT
 from holdfast.runner.reading import tag_syntax
-from holdfast.runner.script_tags import selections_for
-from holdfast.runner.shared_faults import PerPromiseExpression
 
 _FAULT_TAGS = frozenset({"disruptive", "destructive"})
 # The tags that Allure documents, such as @allure.label.layer:web and @allure.issue:https://...
@@ -135,10 +133,6 @@ def declared_team_tags(project: Path) -> list[Tag]:
 
 REGISTRY: tuple[Tag, ...] = (
     *(Tag(name, "topic", meaning) for name, meaning in TOPICS.items()),
-    *(
-        Tag(SHIPPED_TOPIC_PREFIX + name, "topic", f"selects @{name} in both your own features and the shipped ones")
-        for name in TOPICS
-    ),
     Tag("smoke", "when", "takes seconds and injects no fault. It may write test data"),
     Tag("nightly", "when", "takes too long for every change, so it runs only if `--tags` names this tag"),
     Tag("on-request", "when", "is shipped, and runs only if `also_promises` or `--tags` names its promise id"),
@@ -326,27 +320,30 @@ def _resembles_safety_tag(tag: str) -> bool:
 
 
 def expand_tag_aliases(config: Any) -> Any:
-    """Expand the aliases in the configuration's tag expression, in place, and return the configuration.
+    """Expand the aliases in the configuration's tag expression, in place, and return the configuration."""
+    config.tag_expression = parse_selection(tag_syntax.expressions_of(config))
+    return config
 
-    An alias stands for several promises, a renamed tag or a topic. @nightly is excluded unless --tags mentions it.
+
+def parse_selection(expressions: Sequence[str], unexpanded: Collection[str] = ()) -> Any:
+    """Return behave's tag expression for these --tags values. It excludes @nightly unless they mention it.
+
+    An alias, which is a priority, a script's tag or a renamed tag, also matches the tags that it stands for, unless
+    it is among `unexpanded`.
     """
-    expressions = tag_syntax.expressions_of(config)
-    aliases = selections_for(config, (tag.name for tag in declared_team_tags(workspace_dir())))
-    aliases |= {old: (old, new) for old, new in upgrade_table("tags").items()}
-    aliases |= {SHIPPED_TOPIC_PREFIX + topic: (topic, SHIPPED_TOPIC_PREFIX + topic) for topic in TOPICS}
+    aliases = dict(promise_ids_by_tag()) | {old: [new] for old, new in upgrade_table("tags").items()}
 
     def expand_alias(match: re.Match[str]) -> str:
-        tags = aliases.get(match[0].removeprefix("@"))
-        if not tags:
+        name = match[0].removeprefix("@")
+        if name not in aliases or name in unexpanded:
             return match[0]
-        alternatives = " or ".join(f"@{tag}" for tag in tags)
+        alternatives = " or ".join(f"@{tag}" for tag in (name, *aliases[name]))
         return f"({alternatives})"
 
     expanded = [re.sub(r"[^\s()]+", expand_alias, expression) for expression in expressions if expression]
     if not any("nightly" in expression for expression in expanded):
         expanded.append("not @nightly")
-    config.tag_expression = PerPromiseExpression(make_tag_expression(expanded, TagExpressionProtocol.V2))
-    return config
+    return make_tag_expression(expanded, TagExpressionProtocol.V2)
 
 
 def tags_in(feature: Any) -> list[str]:

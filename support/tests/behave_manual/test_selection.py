@@ -56,7 +56,6 @@ def test_a_typo_and_an_empty_selection_are_rejected(expression):
         ([{"id": "8", "selector": "Till: Closing"}], ["Closing"]),
         ([{"selector": "features/till.feature:8"}], ["Closing"]),
         ([{"id": "8"}], []),
-        ([], ["Opening", "Closing"]),
     ],
 )
 def test_a_plan_selects_by_id_name_or_location(tmp_path, monkeypatch, encoding, tests, names):

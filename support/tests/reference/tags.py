@@ -31,16 +31,25 @@ holdfast test --tags "@failover and not @PG-103"
 ```
 """
 _TOPICS = """\
-If your own features use one of the first three tags, that tag selects only your scenarios. This keeps your existing
-`--tags @failover` from starting a shipped fault. Use `@all.failover` to select both.
+A tag means the same in every feature, so `--tags "not @failover"` leaves out both your failovers and the shipped ones.
+
+If your own features use one of these tags, a command with that tag may be meant for them alone. holdfast refuses it if
+the tag would add shipped faults. Rename your tag, or say with a path whose scenarios you mean:
+
+```bash
+holdfast test --tags @failover features            # yours
+holdfast test --tags @failover features/postgres   # shipped ones
+```
+
+A wildcard such as `@fail*` is refused too, if it would add shipped faults through one of these tags.
 """
 _PROMISE_IDS = """\
 ## Promise ids
 
 Each shipped scenario is tagged with the ids of the [promises](promises.md) that it checks, such as `@JS-503`.
 
-One general scenario can check several promises. `--tags @PG-102` then runs only the steps of that promise, and
-`--tags "not @PG-102"` runs the steps of all the others.
+One general scenario can check several promises, and each gets its own verdict. A tag selects whole scenarios:
+`--tags @PG-102` also checks the other promises of its scenarios, and `--tags "not @PG-102"` leaves those scenarios out.
 """
 _PRIORITIES = """\
 ## Priorities
@@ -54,8 +63,8 @@ _SCRIPTS = """\
 Each test script of the [five example systems](../../holdfast_examples/README.md) has a tag that selects the promises
 which replace it. As with priorities, these tags come from the catalogues, and wildcards do not match them.
 
-A *fallback* tag gives way to yours. It selects no shipped scenario if your features, your catalogue or
-`[tool.holdfast.tags]` use the same name.
+If your features or `[tool.holdfast.tags]` use the name of a *fallback* tag, the rule for [topics](#topics) applies. If
+your own catalogue defines that name, it replaces the shipped definition.
 """
 _OWN_SCRIPTS = """\
 A catalogue defines these tags in its section `document`, where each script can have these keys:

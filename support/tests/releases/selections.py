@@ -3,9 +3,7 @@
 freeze.sh runs this file with the code of a release to record its answers. The tests import it to get today's.
 """
 
-import contextlib
 import copy
-import io
 import json
 import re
 from functools import partial
@@ -16,7 +14,7 @@ from holdfast.base.catalogue import promise_ids_by_tag
 from holdfast.base.feature_files import read
 from holdfast.base.former_names import released_text_of
 from holdfast.report.labels import bare_name_of, history_id_of, name_of
-from holdfast.runner import on_request, shared_faults
+from holdfast.runner import earlier_selections, on_request
 from holdfast.runner.order import is_scenario_selected
 from holdfast.runner.reading.selection import extend_name_filter, parse_behave_config
 from holdfast.runner.tags import expand_tag_aliases
@@ -31,7 +29,7 @@ class Selector:
         self._defaults = parse_behave_config([])
 
     def select(self, option, value):
-        """Describes each selected scenario by its history id. A selection can leave out some of its steps."""
+        """Describes each selected scenario by its history id."""
         config = copy.copy(self._defaults)
         config.name = [value] if option == "--name" else []
         config.tags = [value] if option == "--tags" else []
@@ -41,9 +39,8 @@ class Selector:
         for scenario in copies:
             # behave's own method would also change the steps, which the copies share.
             scenario.mark_skipped = partial(setattr, scenario, "should_skip", True)
-        with contextlib.redirect_stdout(io.StringIO()):
-            shared_faults.assign_steps_to_promises([SimpleNamespace(walk_scenarios=lambda: copies)], config)
         shipped = SimpleNamespace(walk_scenarios=lambda: copies, filename=self.features[0].filename)
+        earlier_selections.deselect_newer_faults([shipped], config, lambda _: None)
         if any(on_request.TAG in scenario.effective_tags for scenario in copies):
             on_request.deselect_unrequested([shipped], {}, config)
         return {

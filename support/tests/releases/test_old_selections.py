@@ -11,12 +11,10 @@ from typing import Any
 
 import pytest
 from behave.tag_expression import make_tag_expression
-from behave.userdata import UserData
 
 from holdfast.base.feature_files import read
 from holdfast.base.former_names import released_name_of, released_text_of, without_row_suffix
-from holdfast.report.labels import description_of, history_id_of
-from holdfast.runner import earlier_selections, rerun, shared_faults
+from holdfast.runner import earlier_selections
 from holdfast.runner.order import disruption_level_of, is_scenario_selected
 from holdfast.runner.reading.selection import extend_name_filter, parse_behave_config
 from holdfast.runner.tags import expand_tag_aliases
@@ -53,7 +51,7 @@ def select() -> Any:
             scenario.mark_skipped = lambda scenario=scenario: setattr(
                 scenario, "should_skip", True
             )  # behave's changes the shared steps
-        shared_faults.assign_steps_to_promises([SimpleNamespace(walk_scenarios=lambda: some)], config)
+        earlier_selections.deselect_newer_faults([SimpleNamespace(walk_scenarios=lambda: some)], config, print)
         return [
             scenario
             for scenario in some
@@ -148,19 +146,3 @@ def test_an_outage_is_never_left_out_silently(
 ) -> None:
     assert len(steps(select(*names, tags=tags), "when") & OUTAGES) == outages
     assert ("since --name is too general" in capsys.readouterr().out) is not bool(outages)
-
-
-@pytest.mark.parametrize(("name", "outages"), [("leading database crashes", set()), ("later all databases", {RESTART})])
-def test_a_rerun_injects_the_same_faults_as_the_first_run(
-    select: Any, monkeypatch: pytest.MonkeyPatch, name: str, outages: set[str]
-) -> None:
-    red = {history_id_of(scenario): {"description": description_of(scenario)} for scenario in select(name)}
-    monkeypatch.setattr(rerun, "read_failed_results", lambda _: red)
-    again = select()
-    rerun.deselect_finished(
-        [SimpleNamespace(walk_scenarios=lambda: again)], SimpleNamespace(userdata=UserData(only_failed="yes"))
-    )
-    assert steps([scenario for scenario in again if not scenario.should_skip], "when") == {
-        "the leading database crashes",
-        *outages,
-    }

@@ -29,6 +29,9 @@ from support.tests.releases.selections import Selector
 FAILOVER = CHECKOUT / "features/postgres/failover.feature"
 # 16cc32e4 merged or renamed these many scenarios of 15a9604, and began their history anew.
 WITHOUT_HISTORY = {"15a9604": 18}
+# It has left its line, and the promise PG-102 with its limit, to a new scenario that ends before the restart.
+SPLIT = "Nothing is lost when the primary database crashes and later all its servers restart"
+SPLIT_OFF = "Writes resume and nothing is lost when the primary database crashes"
 
 
 @cache
@@ -85,13 +88,13 @@ def test_every_scenario_injects_the_same_faults_for_the_same_promises(latest):
     with vocabulary.all_steps_loaded():
         for before, now in successors(latest):
             assert injected_faults(now) == injected_faults(before), now.name
-            assert promises_of_then_steps(now) == promises_of_then_steps(before), now.name
+            assert promises_of_then_steps(now) == promises_of_then_steps(before) or now.name == SPLIT, now.name
 
 
 def test_a_released_line_number_selects_the_same_scenario(latest):
     for before, now in successors(latest):
         selected = FeatureLineDatabase.make(now.feature).select_scenarios_by_line(before.line)
-        assert [scenario.line for scenario in selected] == [now.line], now.location
+        assert [scenario.line for scenario in selected] == [now.line] or now.name == SPLIT, now.location
 
 
 def test_metric_labels_stay_the_same(latest):
@@ -134,7 +137,10 @@ def test_the_whole_new_name_selects_its_fault():
 )
 def test_a_pattern_gains_no_fault_from_a_new_name(latest, name):
     before = {key for key, scenario in selector_of(latest).select("--name", name).items() if scenario["faults"]}
-    assert faults_selected_by(name) == before
+    today = faults_selected_by(name)
+    split_off = {key for key in today if by_history_id(CHECKOUT)[key].name == SPLIT_OFF}
+    assert today - split_off == before - split_off
+    assert bool(split_off) == any(by_history_id(CHECKOUT)[key].name == SPLIT for key in today)
 
 
 def test_several_words_select_by_the_new_wording_unless_the_teams_own_scenario_has_them():
@@ -176,7 +182,7 @@ def limits_of(scenario):
 
 def test_every_scenario_keeps_its_limits(latest):
     for before, now in successors(latest):
-        assert limits_of(now) >= limits_of(before), now.name
+        assert limits_of(now) >= limits_of(before) or now.name == SPLIT, now.name
 
 
 @pytest.mark.parametrize("old", ["15a9604"], indirect=True)

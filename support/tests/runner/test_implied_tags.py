@@ -1,20 +1,15 @@
-"""Tags that differ from the feature's text: the needs in own_needs.yaml, and topics that a team also uses."""
+"""Tags that are not in the feature's text: the needs in own_needs.yaml."""
 
 from __future__ import annotations
 
 import sys
 from pathlib import Path
-from typing import Any
 
 import pytest
-from behave.runner_util import parse_features
 
 from holdfast.base import own_needs
-from holdfast.base.errors import Refusal
 from holdfast.base.feature_files import UnreadableFeature, read
 from holdfast.base.paths import project_dir
-from holdfast.runner import runner
-from holdfast.runner.order import is_scenario_selected
 from holdfast.runner.reading import selection
 from support.tests import forked
 
@@ -98,81 +93,3 @@ def test_plain_behave_selects_by_a_need_of_the_table(tags: str, has_it: bool) ->
         has_it,
         not has_it,
     )
-
-
-@pytest.mark.parametrize(
-    ("own", "tags", "chosen", "told"),
-    [
-        ("@smoke", "@failover", {"shipped"}, False),
-        ("@smoke # not @failover", "@all.failover", {"shipped"}, False),
-        ("@smoke @failover", "@failover", {"own"}, True),
-        ("@failover", "not @failover", {"shipped"}, True),
-        ("@failover", "@all.failover", {"own", "shipped"}, False),
-        ("@failover", "not @all.failover", set(), False),
-        ("@journey", "@failover", {"shipped"}, False),
-    ],
-)
-def test_a_topic_that_a_team_uses_itself_selects_no_shipped_fault(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, own: str, tags: str, chosen: set[str], told: bool
-) -> None:
-    (tmp_path / "holdfast.yaml").touch()
-    (tmp_path / "features").mkdir()
-    (tmp_path / "features/a.feature").write_text(f"{own}\nFeature: own\n  Scenario: Ours\n    Then it is so\n")
-    monkeypatch.chdir(tmp_path)
-    config = selection.parse_behave_config(
-        [f"--tags={tags}", "features/a.feature", f"{SHIPPED}/postgres/failover.feature"]
-    )
-    said: list[str] = []
-    features: list[Any] = parse_features(selection.locations(config, said.append))
-    found = [
-        feature
-        for feature in features
-        if any(is_scenario_selected(scenario, config) for scenario in feature.walk_scenarios())
-    ]
-    assert {"own" if feature.name == "own" else "shipped" for feature in found} == chosen
-    assert ("@all.failover adds the shipped ones" in "".join(said)) == told
-
-
-@pytest.fixture
-def whose(tmp_path: Path, monkeypatch: pytest.MonkeyPatch):
-    """Whose scenarios the runner chooses among a team's and shipped faults."""
-
-    def chosen(place: str, own: str, tags: str) -> set[str]:
-        (tmp_path / "holdfast.yaml").touch()
-        (tmp_path / place).mkdir()
-        (tmp_path / place / "a.feature").write_text(f"{own}\nFeature: own\n  Scenario: Ours\n    Then it is so\n")
-        monkeypatch.chdir(tmp_path)
-        monkeypatch.setattr(sys, "stdout", sys.stdout)
-        monkeypatch.setattr(runner.HoldfastRunner, "_dry_run", lambda _: False)
-        words = ["--dry-run", f"--tags={tags}", place, f"{SHIPPED}/postgres/failover.feature"]
-        tried = runner.HoldfastRunner(selection.parse_behave_config(words))
-        tried.features = parse_features(tried.feature_locations())
-        tried.run_model()
-        return {"own" if scenario.name == "Ours" else "shipped" for scenario in tried._selected_scenarios()}
-
-    return chosen
-
-
-@pytest.mark.parametrize(
-    ("place", "own", "tags", "chosen"),
-    [
-        ("features", "@failover-db", "@failover*", {"own"}),
-        ("features", "@failover", "@failover or @all*", {"own"}),
-        ("features", "@self-service", "@self* or @failover", {"own", "shipped"}),
-        ("checks", "@failover", "@failover", {"own"}),
-        ("checks", "@failover", "not @failover", {"shipped"}),
-        ("checks", "@failover", "@all.failover", {"own", "shipped"}),
-    ],
-)
-def test_neither_a_pattern_nor_a_tag_of_features_elsewhere_selects_a_shipped_fault(whose, place, own, tags, chosen):
-    assert whose(place, own, tags) == chosen
-
-
-@pytest.mark.parametrize("tags", ["@failover", "@failover or @disruptive", "@all.failover"])
-def test_a_topic_that_a_team_has_declared_is_refused_where_it_would_add_shipped_faults(whose, tmp_path, tags):
-    (tmp_path / "pyproject.toml").write_text('[tool.holdfast.tags]\nfailover = "ours"\n')
-    if tags == "@failover":
-        with pytest.raises(Refusal, match=r"write @all\.failover"):
-            whose("features", "@smoke", tags)
-    else:
-        assert whose("features", "@smoke", tags) == {"shipped"}

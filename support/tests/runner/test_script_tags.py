@@ -1,4 +1,4 @@
-"""A script's tag never starts shipped faults for a team that uses the same name."""
+"""A script's tag stands for the promises that replace the script."""
 
 import json
 
@@ -12,14 +12,6 @@ from support.tests.releases.frozen import unpack
 TAG = "jewelry-shop.e2e"
 SHIPPED_FAULT = {"JS-502", "disruptive"}
 FEATURE = f"@{TAG}\nFeature: Ours\n  Scenario: Ours\n    Then it is so\n"
-OUTLINE = """Feature: Ours
-  @jewelry-shop.<kind>
-  Scenario Outline: Ours
-    Then it is so
-    Examples:
-      | kind |
-      | e2e  |
-"""
 
 
 @pytest.fixture
@@ -43,8 +35,8 @@ def write(tmp_path, monkeypatch):
         forget_catalogues()
 
 
-def expression(tags, *paths):
-    return parse_behave_config([f"--tags={tags}", *paths]).tag_expression
+def expression(tags):
+    return parse_behave_config([f"--tags={tags}"]).tag_expression
 
 
 def test_the_tag_selects_shipped_scenarios_where_the_team_does_not_use_it(write):
@@ -53,26 +45,11 @@ def test_the_tag_selects_shipped_scenarios_where_the_team_does_not_use_it(write)
     assert not expression(f"@{TAG}").check({"JS-504", "disruptive"})
 
 
-@pytest.mark.parametrize(
-    ("file", "text", "paths"),
-    [
-        ("features/a.feature", FEATURE, []),
-        ("features/a.feature", FEATURE, ["features/jewelry-shop"]),
-        ("features/a.feature", FEATURE + "Feature: A syntax error\n", []),
-        ("features/a.feature", OUTLINE, []),
-        ("checks/a.feature", FEATURE, ["features/jewelry-shop", "checks"]),
-        ("checks/a.feature", FEATURE, ["checks/a.feature:3"]),
-        ("checks/a.feature", FEATURE, ["@list.txt"]),
-        ("pyproject.toml", f'[tool.holdfast.tags]\n"{TAG}" = "ours"\n', []),
-    ],
-    ids=["workspace", "other path", "syntax error", "outline", "folder", "line", "list file", "declared"],
-)
-def test_a_teams_own_tag_wins(write, file, text, paths):
-    write("list.txt", "checks/a.feature\n")
-    write(file, text)
-    selection = expression(f"@{TAG}", *paths)
-    assert selection.check({TAG})
-    assert not selection.check(SHIPPED_FAULT)
+def test_the_tag_means_the_same_where_the_team_uses_it(write):
+    write("features/a.feature", FEATURE)
+    for tags in ({TAG}, SHIPPED_FAULT):
+        assert expression(f"@{TAG}").check(tags)
+        assert not expression(f"not @{TAG}").check(tags)
 
 
 @pytest.mark.parametrize(

@@ -16,6 +16,7 @@ from holdfast.base.paths import shipped_dir
 from holdfast.report.issues import issues_with_status
 from holdfast.runner import shared_faults
 from holdfast.runner.conclusion import read_run_verdict
+from holdfast.runner.earlier_selections import deselect_newer_faults
 from holdfast.runner.order import is_scenario_selected
 from holdfast.runner.reading.selection import parse_behave_config
 from holdfast_lab import prove
@@ -26,7 +27,7 @@ ACCEPTS, WHOLE, KEPT, ONE = "accepts writes", "is healthy again", "is still ther
 ENVIRONMENT = """
 from holdfast.runner import shared_faults
 def after_step(context, step):
-    shared_faults.decide_whether_to_continue(context.scenario, step)
+    shared_faults.decide_whether_to_continue(context.scenario, step, is_harmless=lambda _: False)
 """
 STEPS = """
 import os
@@ -74,25 +75,19 @@ def test_a_failed_then_neither_hides_nor_fails_the_other_promises(tmp_path):
 
 @pytest.mark.process
 @pytest.mark.parametrize(
-    ("red", "statuses", "restarted"),
-    [
-        (ACCEPTS, {"PG-102": ["failed"], "PG-104": ["passed"]}, True),
-        (WHOLE, {"PG-102": ["passed"], "PG-104": ["failed"]}, False),
-        (KEPT, {"PG-102": ["passed"], "PG-104": ["failed"]}, False),
-        ("is restarted", {"PG-102": ["passed"], "PG-104": ["failed"]}, True),
-        ("database crashes", {"PG-102": ["failed"], "PG-104": ["failed"]}, False),
-    ],
+    ("red", "restarted"), [(WHOLE, False), (KEPT, False), ("is restarted", True), ("database crashes", False)]
 )
-def test_another_fault_follows_only_for_a_promise_that_has_not_failed(tmp_path, red, statuses, restarted):
+def test_no_other_fault_follows_a_failed_step(tmp_path, red, restarted):
     found, diary = run(tmp_path, "later all its servers restart", red=red)
-    assert found == statuses
+    assert found == {"PG-104": ["failed"]}
     assert ("is restarted" in diary) is restarted
 
 
 def chosen(*arguments):
     """For each selected scenario its promises, and its steps."""
     feature, config = read(FILE), parse_behave_config(arguments)
-    shared_faults.assign_steps_to_promises([feature], config)
+    shared_faults.assign_steps_to_promises([feature])
+    deselect_newer_faults([feature], config, print)
     found = [scenario for scenario in feature.walk_scenarios() if is_scenario_selected(scenario, config)]
     return [
         ([tag for tag in scenario.tags if tag in promises()], [f"{s.keyword} {s.name}" for s in scenario.steps])
@@ -100,36 +95,41 @@ def chosen(*arguments):
     ]
 
 
-def test_a_tag_selects_only_the_steps_of_its_promise():
-    assert chosen("--tags", "@PG-102")[1] == (
-        ["PG-102"],
-        ["When the primary database crashes", "Then the database accepts writes again within 30 seconds"],
-    )
-    assert chosen("--tags", "@PG-105")[0][1][1:] == ["Then there was never more than one primary database"]
+@pytest.mark.parametrize(
+    "selection",
+    ["--tags=@PG-102", "--tags=@PG-105", "--tags=not @PG-102", "--name=leading database crashes", "--name=crashes"],
+)
+def test_a_selection_takes_whole_scenarios(selection):
+    whole, selected = chosen(), chosen(selection)
+    assert selected
+    assert [scenario for scenario in selected if scenario not in whole] == []
 
 
-def test_to_leave_one_promise_out_keeps_the_others_of_its_fault():
-    assert [ids for ids, _ in chosen("--tags", "@needs.freezing and not @PG-103")] == [
-        ["PG-104", "PG-105"],
-        ["PG-104", "PG-105"],
-        ["PG-107"],
+def test_the_promise_to_resume_writes_reads_them_back_and_causes_no_total_outage():
+    scenarios = [steps for _, steps in chosen("--tags", "@PG-102")]
+    assert [[step for step in steps if step.startswith("When")] for steps in scenarios] == [
+        ["When the primary database is killed without warning"],
+        ["When the primary database crashes"],
     ]
-    assert [ids for ids, _ in chosen("--tags", "@PG-103 and @PG-105")] == [["PG-103", "PG-104", "PG-105"]]
+    assert all(KEPT in steps[-1] for steps in scenarios)
+
+
+def test_an_excluded_promise_takes_its_scenarios_with_it():
+    assert [ids for ids, _ in chosen("--tags", "@needs.freezing and not @PG-103")] == [["PG-104", "PG-105"], ["PG-107"]]
 
 
 @pytest.mark.parametrize(
     ("name", "ids"),
     [
-        ("Nothing confirmed is lost when the leading database is killed", [["PG-104"]]),
-        ("^Only one database leads when a leader that hung goes on$", [["PG-104", "PG-105"]]),
-        ("soon after the leading database crashes", [["PG-102"]]),
+        ("Nothing confirmed is lost when the leading database is killed", [["PG-102", "PG-104"]]),
+        ("^Only one database leads when a leader that hung goes on$", [["PG-103", "PG-104", "PG-105"]]),
+        ("soon after the leading database crashes", [["PG-102", "PG-104"]]),
         ("leading database crashes", [["PG-102", "PG-104"]]),
-        ("leading database is killed", [["PG-102", "PG-104"]]),
         ("primary database is killed", [["PG-102", "PG-104"]]),
-        ("and only one leads", [["PG-103", "PG-104", "PG-105"]]),
+        ("later all its servers restart", [["PG-104"]]),
     ],
 )
-def test_a_former_name_selects_its_promise_and_a_current_name_the_whole_scenario(name, ids):
+def test_a_former_and_a_current_name_select_the_whole_scenario(name, ids):
     assert [found for found, _ in chosen("--name", name)] == ids
 
 

@@ -49,16 +49,20 @@ def plan_file() -> Path | None:
 
 
 def read_plan(file: Path) -> list[AllurePlanEntry]:
-    """Read a test plan. A missing file or an empty list means no plan, as it does in allure-behave."""
+    """Read a test plan. Raise Refusal if it is missing, invalid or empty."""
     try:
         document = json.loads(file.read_bytes())
-    except FileNotFoundError:
-        return []
+    except FileNotFoundError as error:
+        remedy = f"Create it, or unset {VARIABLE} to run without a plan."
+        raise Refusal(f"The test plan {file} does not exist.", remedy, ExitCode.USAGE) from error
     except (OSError, ValueError) as error:
         raise Refusal(f"The test plan {file} cannot be read: {error}.", _REMEDY, ExitCode.USAGE) from error
     tests = document.get("tests") if isinstance(document, dict) else None
     if not isinstance(tests, list) or not all(isinstance(test, dict) for test in tests):
         raise Refusal(f'The test plan {file} has no list of objects under "tests".', _REMEDY, ExitCode.USAGE)
+    if not tests:
+        remedy = f"Add tests to it, or unset {VARIABLE} to run without a plan."
+        raise Refusal(f"The test plan {file} lists no tests, so nothing was run.", remedy, ExitCode.NOTHING_RUN)
     return [AllurePlanEntry(_str_or_none(test.get("id")), _str_or_none(test.get("selector"))) for test in tests]
 
 
@@ -72,9 +76,6 @@ def deselect_unplanned(features: Iterable[Any], write: Callable[[str], object]) 
     if file is None:
         return
     plan = read_plan(file)
-    if not plan:
-        write(f"The test plan {file} is missing or lists no tests, so it does not limit this run.\n")
-        return
     write(f"Running only the scenarios in the test plan {file}.\n")
     matched: set[AllurePlanEntry] = set()
     for feature in features:

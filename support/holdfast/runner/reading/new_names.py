@@ -21,9 +21,8 @@ from holdfast.base.former_names import (
     without_row_suffix,
 )
 from holdfast.report.labels import name_of
-from holdfast.runner.earlier_selections import name_matches
+from holdfast.runner.earlier_selections import name_matches, patterns_for_former_names
 from holdfast.runner.order import disruption_level_of
-from holdfast.runner.shared_faults import patterns_for_former_names
 
 _MIN_WORDS = 3
 

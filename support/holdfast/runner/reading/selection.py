@@ -14,16 +14,14 @@ from behave.runner_util import collect_feature_locations
 from behave.tag_expression.parser import TagExpressionError
 
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.base.feature_files import UnreadableFeature, features_of, read_cached, read_unicode_text, team_topic_tags
+from holdfast.base.feature_files import UnreadableFeature, features_of, read_cached, read_unicode_text
 from holdfast.base.feature_settings import use_language
 from holdfast.base.former_names import released_name_of
-from holdfast.base.paths import is_user_feature, workspace_dir
+from holdfast.base.paths import workspace_dir
 from holdfast.base.releases import moved_feature_hint
-from holdfast.base.topics import SHIPPED_TOPIC_PREFIX
 from holdfast.runner import workspace
-from holdfast.runner.earlier_selections import name_matches
-from holdfast.runner.reading import mistakes, new_names, tag_syntax
-from holdfast.runner.shared_faults import patterns_for_former_names
+from holdfast.runner.earlier_selections import name_matches, patterns_for_former_names
+from holdfast.runner.reading import allure_plan, behave_settings, mistakes, new_names, tag_syntax, unrequested_faults
 from holdfast.runner.tags import expand_tag_aliases, tag_names_in_expressions, tags_in, validate_tags
 
 
@@ -35,6 +33,8 @@ def prepare_behave_arguments(arguments: Sequence[str]) -> list[str]:
     prepared = list(_names_as_patterns([*workspace.with_absolute_paths(arguments)]))
     config = parse_behave_config(prepared)
     prepared = [*workspace.missing_options(config), *prepared]
+    if unrequested_faults.FROM_HOLDFAST not in config.userdata:
+        prepared = ["-D", unrequested_faults.FROM_HOLDFAST, *prepared]
     extra_patterns = (
         _patterns_for_displayed_names(config.name, (feature for _, feature in features_of())) if config.name else []
     )
@@ -48,6 +48,7 @@ def parse_behave_config(arguments: Sequence[str]) -> Any:
     """
     try:
         with contextlib.chdir(workspace_dir()):
+            behave_settings.require_valid()
             config = expand_tag_aliases(Configuration([*arguments]))
             use_language(config.lang)
             extend_name_filter(config, ())
@@ -62,8 +63,10 @@ def parse_behave_config(arguments: Sequence[str]) -> Any:
 
 
 def validate_arguments(arguments: Sequence[str]) -> None:
-    """Raise Refusal if these arguments have invalid tags or feature files, so that no cluster is created in vain."""
+    """Raise Refusal for invalid tags, feature files or test plans, so that no cluster is created in vain."""
     config = parse_behave_config(arguments)
+    if plan := allure_plan.plan_file():
+        allure_plan.read_plan(plan)
     with contextlib.chdir(workspace_dir()):
         config.paths = workspace.resolve_feature_paths(config.paths)
         validate_config(config)
@@ -153,14 +156,6 @@ def locations(config: Any, write: Callable[[str], object]) -> list[Any]:
         if feature and may_be_selected(file, config):
             features.append(feature)
     mistakes.raise_if_any(mistakes.find_structure_errors(features))
-    tag_names = [] if all(map(is_user_feature, by_file)) else re.findall(r"[\w.-]+", str(config.tags))
-    for topic in sorted(
-        name for name in team_topic_tags() if name in tag_names and SHIPPED_TOPIC_PREFIX + name not in tag_names
-    ):
-        write(
-            f"Your own features use @{topic}, so it selects only those. "
-            f"@{SHIPPED_TOPIC_PREFIX}{topic} adds the shipped ones.\n"
-        )
     return selected
 
 

@@ -1,0 +1,93 @@
+"""Keeps a command that may have been written for a team's own features from injecting the shipped faults."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Sequence
+from typing import Any
+
+from holdfast.base.catalogue import document_items
+from holdfast.base.errors import ExitCode, Refusal
+from holdfast.base.feature_files import team_tags_as_written
+from holdfast.base.paths import is_user_feature, workspace_dir
+from holdfast.base.topics import TOPICS
+from holdfast.runner import on_request
+from holdfast.runner.order import injects_faults, selected_scenarios
+from holdfast.runner.reading import allure_plan
+from holdfast.runner.reading.tag_syntax import expressions_of
+from holdfast.runner.tags import declared_team_tags, parse_selection, tags_in
+
+FROM_HOLDFAST = "holdfast_command"  # for behave's -D: one of holdfast's commands has started behave
+
+
+def deselect_under_plain_behave(features: Sequence[Any], config: Any, write: Callable[[str], object]) -> None:
+    """In a run without paths, deselect the shipped faults unless a tag, a name or a test plan asks for them.
+
+    A behave project has such commands in its pipeline before it adopts holdfast. A selection that only excludes, such
+    as "not @slow", asks for nothing.
+    """
+    if FROM_HOLDFAST in config.userdata or config.name or allure_plan.plan_file():
+        return
+    if not config.tag_expression.check([]):
+        return
+    faults = [
+        scenario for scenario in _shipped_faults(features, config) if on_request.TAG not in scenario.effective_tags
+    ]
+    for scenario in faults:
+        scenario.mark_skipped()
+    if faults:
+        write(
+            "Left out: the shipped scenarios that inject faults. "
+            "To run them, use `holdfast test`, or select them by tag, name or path.\n"
+        )
+
+
+def reject_selection_by_team_tags(features: Sequence[Any], config: Any, *, names_paths: bool) -> None:
+    """Raise Refusal if a shipped fault is selected only by a tag that may have been meant for the team's scenarios.
+
+    That is a topic or a script's fallback tag that the team uses too, or a topic that only a wildcard matches.
+    With `names_paths`, the command line names the features. If these have nothing else to select, there is no doubt.
+    """
+    expressions = expressions_of(config)
+    named_tags = set(re.findall(r"[^\s()@]+", " ".join(expressions)))
+    faults = _shipped_faults(features, config)
+    if not (named_tags and faults):
+        return
+    shipped_tags = {*TOPICS, *(item.tag for item in document_items() if item.tag_is_fallback)}
+    shared_tags = shipped_tags & named_tags & _team_tags(features)
+    doubtful_tags = shared_tags | (TOPICS.keys() - named_tags)
+    selection = parse_selection(expressions, unexpanded=shared_tags)
+
+    def is_selected_anyway(scenario: Any) -> bool:
+        return is_user_feature(scenario.filename) or selection.check(scenario.effective_tags - doubtful_tags)
+
+    fault = next((scenario for scenario in faults if not is_selected_anyway(scenario)), None)
+    if fault is None or (names_paths and not any(map(is_selected_anyway, selected_scenarios(features, config)))):
+        return
+    example = f'shipped scenarios that inject faults, such as "{fault.name.strip()}"'
+    if shared_tags:
+        tags = " and ".join(f"@{tag}" for tag in sorted(shared_tags))
+        problem = f"Your project uses {tags}, and that also selects {example}."
+        remedy = (
+            "Rename your tag. Or pass a path: that of your own features to run only those, or a shipped folder such as "
+            "features/postgres to run only the shipped ones."
+        )
+    else:
+        topics = " or ".join(f"@{tag}" for tag in sorted(doubtful_tags & fault.effective_tags))
+        problem = f"A wildcard in --tags also selects {example}."
+        remedy = f"To run them, write {topics} in full. Otherwise narrow the pattern."
+    raise Refusal(problem, remedy, ExitCode.USAGE)
+
+
+def _shipped_faults(features: Sequence[Any], config: Any) -> list[Any]:
+    shipped = [feature for feature in features if not is_user_feature(feature.filename)]
+    return list(filter(injects_faults, selected_scenarios(shipped, config)))
+
+
+def _team_tags(features: Sequence[Any]) -> set[str]:
+    """Return the tags that the team has declared, or uses in features/ or in these features."""
+    tags = {tag.name for tag in declared_team_tags(workspace_dir())} | team_tags_as_written()
+    for feature in features:
+        if is_user_feature(feature.filename):
+            tags.update(tags_in(feature))
+    return tags
