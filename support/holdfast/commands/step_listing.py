@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import os
 import subprocess
 import sys
@@ -11,6 +12,7 @@ from holdfast.base.paths import feature_dirs, shipped_dir, workspace_dir
 from holdfast.profiles import known_profiles, load_profile, profile_names
 from holdfast.profiles.systems import SYSTEMS
 from holdfast.runner import workspace
+from holdfast.runner.reading import behave_settings
 
 TYPICAL_PROFILE = str(Path(__file__).with_name("typical_profile.yaml"))
 
@@ -45,6 +47,8 @@ def print_catalogue(search_text: str) -> int:
 
 def _dry_run(formatter: str, arguments: list[str], profiles: list[str]) -> int:
     """Run behave with this formatter and these profiles, print its output, and return its exit code."""
+    with contextlib.chdir(workspace_dir()):
+        behave_settings.require_valid()
     options = ["--dry-run", "--format", formatter, "--no-summary", "--no-snippets", "--no-source", workspace.RUNNER]
     result = subprocess.run(
         [sys.executable, "-m", "behave", *options, *arguments],
