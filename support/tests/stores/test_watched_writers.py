@@ -149,10 +149,11 @@ def test_a_watch_leaves_the_table_of_another_run_that_is_writing(members, tmp_pa
         ("watch", "watch", 0, True),
         ("drill", "watch", 60, False),
         ("watch", "drill", 60, False),
-        ("drill", "drill", 0, False),
+        ("drill", "drill", 0, True),
+        ("drill", "drill", 60, False),
     ],
 )
-def test_a_watch_shares_no_table_with_a_live_run(
+def test_no_run_shares_the_table_with_a_live_one(
     members, tmp_path, monkeypatch, own_kind, other_kind, heartbeat_age_s, is_refused
 ):
     if own_kind == "watch":

@@ -83,15 +83,14 @@ class PostgresBase(BaseStore, ReportsConnectionLimits):
         return PostgresLedgerTable(self.writer_sql, self.leader_address, self.entry.account.table_schema)
 
     def require_unused_test_table(self) -> None:
-        """Raise Refusal if a watch and another run would share the test table. Raises SqlError.
+        """Raise Refusal if two runs would share the test table. Raises SqlError.
 
-        Drills take turns through the Lease, but a watch holds none. A run whose table is replaced would report data
-        loss, even if it has stopped writing and only has to read its rows back.
+        Only runs with faults take turns through the Lease. A run whose table is replaced would report data loss, even
+        if it has stopped writing and only has to read its rows back.
         """
         system, table = self.system, self.ledger_table
-        live_runs = [entry for entry in presence.entries(system.cluster) if entry.alive]
         is_watch = is_watch_run()
-        conflicting_runs = {entry.run for entry in live_runs if is_watch or entry.is_watch}
+        conflicting_runs = {entry.run for entry in presence.entries(system.cluster) if entry.alive} - {system.run}
         if not is_watch and not conflicting_runs:
             return
         owner = table.owning_run()
