@@ -9,6 +9,7 @@ from contextlib import contextmanager, suppress
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.locks import UNKNOWN_HOLDER, exclusive_lock
 from holdfast.base.paths import state_dir
+from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.kube import ApiError, Cluster
 from holdfast.observer import presence
 from holdfast_lab.provider import LabProvider
@@ -16,6 +17,7 @@ from holdfast_lab.provider import LabProvider
 UP = "holdfast up"
 DOWN = "holdfast down"
 _CONNECT_TIMEOUT_S = 5.0
+_CLOCK_TOLERANCE_S = 2.0  # the API server reports its time in whole seconds
 HELD_VARIABLE = "HOLDFAST_CLUSTER_HELD"  # tells a child process that its parent holds the cluster for it
 
 
@@ -50,15 +52,23 @@ def reserved_for(activity: str, report: Callable[[str], object]) -> Iterator[Non
 def require_no_live_run(platform: LabProvider, namespace: str = "") -> None:
     """Raise Refusal if a run sends heartbeats to the cluster; with `namespace`, only one that tests that namespace.
 
-    This finds plain `behave` and `holdfast watch`, which do not reserve the cluster.
+    This finds plain `behave` and `holdfast watch`, which do not reserve the cluster. After a run has been killed, it
+    waits until that run's last heartbeat has expired.
     """
+    began = SYSTEM_CLOCK.now()
+    while runs := _runs_with_heartbeat(platform, namespace):
+        for run in runs:
+            if run.heartbeat_age_s + _CLOCK_TOLERANCE_S < SYSTEM_CLOCK.now() - began:
+                raise _in_use_error(f"the run {run.run}", DOWN)
+        SYSTEM_CLOCK.sleep(1.0)  # poll interval
+
+
+def _runs_with_heartbeat(platform: LabProvider, namespace: str) -> list[presence.HeartbeatEntry]:
     try:
         entries = presence.entries(Cluster.connect(platform.kubeconfig, None, _CONNECT_TIMEOUT_S))
     except (Refusal, ApiError):  # a broken cluster must still be removable
-        return
-    for entry in entries:
-        if entry.alive and (not namespace or namespace in entry.namespaces):
-            raise _in_use_error(f"the run {entry.run} (last heartbeat {entry.heartbeat_age_s:.0f} s ago)", DOWN)
+        return []
+    return [entry for entry in entries if entry.alive and (not namespace or namespace in entry.namespaces)]
 
 
 def _in_use_error(holder: str, activity: str) -> Refusal:

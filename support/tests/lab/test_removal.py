@@ -12,13 +12,11 @@ import pytest
 from holdfast import cli
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.observer import presence
-from holdfast.observer.install import ensure_namespace
 from holdfast.programs import cache, go
 from holdfast_lab import bring_up, commands, node_faults, reservation
 from holdfast_lab.embedded import host, nodes, platform
 from holdfast_lab.embedded.platform import EmbeddedProvider
 from holdfast_lab.embedded.podman import Podman
-from support.tests.fakes.nodes_fake import Nodes
 
 CLUSTER_FILES = [
     "kubeconfig",
@@ -135,21 +133,28 @@ def test_down_is_refused_while_holdfast_test_runs(data):
     assert files_in(data) == {*CLUSTER_FILES, "cluster.json"}
 
 
-@pytest.mark.process
+def heartbeats(monkeypatch, age_at):
+    """Let the cluster have one run, whose last heartbeat is `age_at(seconds since now)` old."""
+    slept = []
+    monkeypatch.setattr(reservation, "SYSTEM_CLOCK", MagicMock(now=lambda: sum(slept), sleep=slept.append))
+    monkeypatch.setattr(reservation.Cluster, "connect", MagicMock())
+    monkeypatch.setattr(
+        presence, "entries", lambda _: [presence.HeartbeatEntry("r1", ["shop"], [], False, age_at(sum(slept)))]
+    )
+
+
 def test_down_is_refused_while_behave_or_a_watch_sends_heartbeats(data, monkeypatch):
     write_cluster(data)
-    cluster = Nodes(1).cluster()
-    ensure_namespace(cluster)
-    monkeypatch.setattr(reservation.Cluster, "connect", lambda *_: cluster)
-    run = presence.Presence(cluster, "r1", ["shop"])
-    run.renew()
-    run.start()
-    try:
-        with pytest.raises(Refusal, match="in use by the run r1") as refused:
-            down()
-        assert (refused.value.exit_code, files_in(data)) == (ExitCode.IN_THE_WAY, {*CLUSTER_FILES, "cluster.json"})
-    finally:
-        run.stop()
+    heartbeats(monkeypatch, lambda seconds: seconds % 5)
+    with pytest.raises(Refusal, match="in use by the run r1") as refused:
+        down()
+    assert (refused.value.exit_code, files_in(data)) == (ExitCode.IN_THE_WAY, {*CLUSTER_FILES, "cluster.json"})
+
+
+@pytest.mark.process
+def test_down_works_right_after_a_run_was_killed(data, monkeypatch):
+    write_cluster(data)
+    heartbeats(monkeypatch, lambda seconds: seconds)
     down()
     assert files_in(data) == set()
 
