@@ -78,9 +78,10 @@ EXIT_CODES = {
     ExitCode.UNKNOWN_SYSTEM: "The example system or the profile does not exist.",
     ExitCode.NOT_ROOT: "holdfast's own cluster needs root.",
     ExitCode.NO_DISK_SPACE: "The disk of this machine is full.",
-    ExitCode.IN_THE_WAY: "Another run or another cluster is using what holdfast needs. Or the embedded cluster "
-    f"would be recreated while it has [your own workloads]({_LAB}).",
-    ExitCode.UNSAFE_TARGET: "A [guard](guards.md) refused a fault, because it would be unsafe.",
+    ExitCode.IN_THE_WAY: "Another run or another cluster is using what holdfast needs. Or holdfast's own cluster "
+    f"would have to be [recreated]({_LAB}#recreate-the-cluster).",
+    ExitCode.UNSAFE_TARGET: "A [guard](guards.md) refused a fault, because it would be unsafe. Or something of yours "
+    "has [a name that holdfast needs](ownership.md).",
     ExitCode.NOTHING_RUN: "No scenario was run.",
     ExitCode.BUILD_FAILED: "A download or a build failed.",
     ExitCode.PLATFORM_FAILED: "The cluster or the system under test did not become ready.",
