@@ -231,12 +231,15 @@ class Profile(_Stores):
 
     @model_validator(mode="after")
     def _validate_allowed_hosts(self) -> Profile:
-        """Require every host under `allow` to be the host of an external store in this profile."""
-        hosts = sorted({store.name for store in self.external_stores.values()})
+        """Require every host under `allow` to be that of an external store, or for `test_data` of a website."""
         for key in PER_HOST_OPT_INS:
+            hosts = {store.name for store in self.external_stores.values()}
+            if key == "test_data":
+                hosts.update(site.hostname for site in self.web.values())
             if unknown := [host for host in getattr(self.allow, key) if host not in hosts and "/" not in host]:
-                known = ", ".join(hosts) or "none"
-                raise ValueError(f"allow.{key}: no store has the `external.host` {unknown[0]}; the profile has {known}")
+                known = ", ".join(sorted(hosts)) or "none"
+                owner = "no website has the host, and no store" if key == "test_data" else "no store"
+                raise ValueError(f"allow.{key}: {owner} has the `external.host` {unknown[0]}; the profile has {known}")
         return self
 
     @model_validator(mode="after")

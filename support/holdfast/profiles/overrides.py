@@ -129,7 +129,8 @@ class Allow(Section):
     """why the `fail_over` command of an external store may be run, as {<host>: <reason>}. It implies `test_data`"""
     test_data: dict[Annotated[str, AfterValidator(_normalise_store)], str] = {}
     """why holdfast may write its own table or keys to a store. Name an external store as {<host>: <reason>}, and one in
-    another namespace as {<namespace>/<name>: <reason>}"""
+    another namespace as {<namespace>/<name>: <reason>}. With the host of a website's `url`, journeys may repeat writes
+    there that have no `undone_by`"""
     faults_on: dict[str, str] = {}
     """why faults may hit a store or workload in another namespace, as {<namespace>/<name>: <reason>}. It implies
     `test_data`"""

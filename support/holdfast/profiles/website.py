@@ -38,7 +38,8 @@ class Write(Section):
     read: str = Field(pattern=r"^/")
     """the page that shows the record, such as /notes/{id}, or that lists all records, such as /notes"""
     remove: str = Field(default="", pattern=r"^(/.*)?$")
-    """the path at which DELETE removes the record after the test, such as /notes/{id}. Without it, the record stays"""
+    """the path at which DELETE removes the record after the test, such as /notes/{id}. Without it, the records stay,
+    which needs `allow.test_data`"""
 
     @model_validator(mode="after")
     def _require_id(self) -> Write:
