@@ -182,11 +182,11 @@ holdfast/stores/mongodb/store.py:
   random name: the scenario's own
   mark: ownership.owns_container for those of other runs
 holdfast/stores/mysql/queries.py:
-  operations: DROP DATABASE, DROP TABLE
-  mark: the table's comment, which also says whether holdfast created the database
+  operations: DROP TABLE
+  mark: the table's comment
 holdfast/stores/mysql/table.py:
   operations: drop, drop
-  mark: the table's comment, which also says whether holdfast created the database
+  mark: the table's comment
 holdfast/stores/postgres/managers/cnpg/switchover.py:
   operations: .patch
   fault: injects, rehearses or reverts it

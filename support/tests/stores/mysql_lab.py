@@ -134,10 +134,9 @@ class MysqlLab:
         self.do(f"CREATE USER {user} IDENTIFIED BY '{PASSWORD}'", *(f"GRANT {grant} TO {user}" for grant in grants))
 
     def leftovers(self, member: int = 0) -> list[str]:
-        """Return the names of the databases and tables that start with "holdfast"."""
+        """Return the names of the tables that start with "holdfast"."""
         tables = "SELECT TABLE_NAME FROM information_schema.TABLES WHERE TABLE_NAME LIKE 'holdfast%'"
-        rows = [*self.do("SHOW DATABASES LIKE 'holdfast%'", member=member), *self.do(tables, member=member)]
-        return [row[0] for row in rows]
+        return [row[0] for row in self.do(tables, member=member)]
 
     def scenario(self, account: dict[str, str] | None = None, **entry: Any) -> World:
         """Return the world of a scenario about these servers. The arguments override keys of the profile entry."""
