@@ -40,18 +40,23 @@ class PodEnvironment:
         """Return the `env` entries of all containers in the pod's spec."""
         return list(chain.from_iterable(container.get("env", []) for container in self.spec.get("containers", [])))
 
-    def secrets_used(self) -> set[tuple[str, str]]:
-        """Return (Secret, key) for each secret that the pod references in a variable or mounts."""
-        in_variables = {(reference["name"], reference["key"]) for reference in secret_references(self.spec).values()}
-        return in_variables | self._mounted_secret_keys()
+    def secret_variables(self, secrets: DataByObject) -> dict[str, tuple[str, str]]:
+        """Return (Secret, key) for each variable that comes from a Secret, by `envFrom` or by `env`."""
+        variables = {}
+        for container in self.spec.get("containers", []):
+            variables |= _variables_from_whole_secrets(container, secrets)
+        for name, reference in secret_references(self.spec).items():
+            variables[name] = (reference["name"], reference["key"])
+        return variables
 
-    def _mounted_secret_keys(self) -> set[tuple[str, str]]:
-        keys = set()
-        for volume in self.spec.get("volumes", []):
-            if "secret" in volume:
-                for item in volume["secret"].get("items", []):
-                    keys.add((volume["secret"]["secretName"], item["key"]))
-        return keys
+    def secrets_used(self, secrets: DataByObject) -> set[tuple[str, str]]:
+        """Return (Secret, key) for each secret that the pod references in a variable or mounts."""
+        used = set(self.secret_variables(secrets).values())
+        for source in _mounted_secrets(self.spec):
+            name = source.get("secretName") or source["name"]
+            listed = [item["key"] for item in source.get("items", [])]
+            used.update((name, key) for key in listed or secrets.get(name, {}))
+        return used
 
     def config_maps_used(self) -> set[str]:
         """Return the names of the ConfigMaps that the pod references or mounts."""
@@ -79,6 +84,24 @@ class PodEnvironment:
                 reference = entry["valueFrom"]["configMapKeyRef"]
                 variables[entry["name"]] = settings.get(reference["name"], {}).get(reference["key"], "")
         return variables
+
+
+def _variables_from_whole_secrets(container: Json, secrets: DataByObject) -> dict[str, tuple[str, str]]:
+    """Return (Secret, key) for each variable from `envFrom` that the container's `env` does not override."""
+    overridden = {entry["name"] for entry in container.get("env", [])}
+    variables = {}
+    for source in container.get("envFrom", []):
+        name = source.get("secretRef", {}).get("name", "")
+        for key in secrets.get(name, {}):
+            variables[source.get("prefix", "") + key] = (name, key)
+    return {variable: origin for variable, origin in variables.items() if variable not in overridden}
+
+
+def _mounted_secrets(spec: Json) -> Iterator[Json]:
+    for volume in spec.get("volumes", []):
+        for source in (volume, *volume.get("projected", {}).get("sources", [])):
+            if "secret" in source:
+                yield source["secret"]
 
 
 def _is_from_config_map(entry: Json) -> bool:
@@ -143,16 +166,18 @@ def _unused_secrets(running: RunningConfiguration) -> Iterator[str]:
     for name, keys in running.profile.configuration.secrets.items():
         for key, workloads in keys.items():
             for pod in running.pods:
-                if pod.part in workloads and (name, key) not in pod.secrets_used():
+                if pod.part in workloads and (name, key) not in pod.secrets_used(running.secrets):
                     yield f"{pod.name} does not take {key} from Secret {name}"
 
 
 def _secret_problems(pod: PodEnvironment, secrets: DataByObject) -> Iterator[str]:
     """Yield a message for each of the pod's secrets that is out of date, or hard-coded in its manifest."""
-    for variable, reference in secret_references(pod.spec).items():
-        stored = secrets.get(reference["name"], {}).get(reference["key"])
-        if stored is not None and pod.environment.get(variable) != stored:
-            yield f"{variable} in {pod.name} differs from the current value in Secret {reference['name']}"
+    for variable, (name, key) in pod.secret_variables(secrets).items():
+        stored = secrets.get(name, {}).get(key)
+        # A variable from `envFrom` may be missing because it belongs to a sidecar, or its name is not valid.
+        is_expected = variable in pod.environment or variable in secret_references(pod.spec)
+        if stored is not None and is_expected and pod.environment.get(variable) != stored:
+            yield f"{variable} in {pod.name} differs from the current value in Secret {name}"
     for entry in pod.env_entries():
         literal = str(entry.get("value") or "")
         if literal and _SECRET_NAME.search(entry["name"]):
