@@ -37,6 +37,9 @@ class External(Section):
     """the host name by which applications reach the primary. Pods in any namespace must be able to resolve it"""
     port: int = Field(0, ge=0, le=65535)
     """the port, if it is not the default port of this kind of store"""
+    restart_is_failover: bool = False
+    """whether the provider's standby takes over the primary's disk and address, as on Cloud SQL. Such a failover looks
+    like a restart, which otherwise does not count as one"""
 
     def __str__(self) -> str:
         return with_port(self.host, self.port)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import functools
 import itertools
 from pathlib import Path
 from typing import Any
@@ -16,6 +17,7 @@ from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.failover.base_store import begin_writing
 from holdfast.failover.external import opt_in, provider
 from holdfast.failover.external.provider import ProviderFailoverFault
+from holdfast.failover.external.store import Identity
 from holdfast.faults.proof import FaultFailed
 from holdfast.profiles import load_profile
 from holdfast.runner.feature_targets import FeatureTarget, substitute_store
@@ -83,7 +85,7 @@ def profile_in(folder: Path, kind: str = "redis", entry: Any = (), **more: Any) 
 
 
 def store_at(folder: Path, kind: str, port: int, **entry: Any) -> Any:
-    profile = profile_in(folder, kind, {"external": {"host": HOST, "port": port}, **entry}, **ALLOWED)
+    profile = profile_in(folder, kind, {"external": {"host": HOST, "port": port}, "tls": False, **entry}, **ALLOWED)
     return build_world(FakeStoreCluster(), Name(folder / "name"), profile).the(provider.OutsideStore)
 
 
@@ -137,6 +139,38 @@ def test_a_promoted_postgres_behind_the_host_name_proves_the_failover(tmp_path):
         assert proof.startswith("the primary")
         assert NEW in proof
         assert incident(database, failover).address_problems() == []
+
+
+@pytest.mark.servers
+@pytest.mark.parametrize("restart_is_failover", [False, True])
+def test_a_restart_of_postgres_is_no_failover_unless_the_profile_says_so(tmp_path, restart_is_failover):
+    with running() as members:
+        account = {"secret": "passwords/right", "user": "holdfast", "database": "postgres"}
+        database = store_at(tmp_path, "postgres", members.port, account=account)
+        restart = functools.cache(lambda: (members.stop(0), members.start(0)))
+        failover = fault(
+            database, tmp_path, "true", before_poll=lambda _: restart(), restart_is_failover=restart_is_failover
+        )
+        if restart_is_failover:
+            assert proof_of(failover).startswith(f"the primary ({OLD}")
+        else:
+            with raises_explained(FaultFailed, headline="only restarted", remedy="restart_is_failover"):
+                proof_of(failover)
+
+
+@pytest.mark.parametrize(
+    ("after", "is_restart"),
+    [
+        (Identity("new", True, uptime_s=5, seen_at=130), True),
+        (Identity("new", True, uptime_s=900, seen_at=130), False),
+        (Identity("new", True, machine="db-1", uptime_s=5, seen_at=130), False),
+        (Identity("new", True, machine="db-0"), True),
+        (Identity("new", False, machine="db-0"), False),
+    ],
+)
+def test_a_restart_is_a_new_process_on_the_same_machine(after, is_restart):
+    before = Identity("old", True, machine="db-0" if after.machine else "", seen_at=100)
+    assert after.is_restart_of(before) is is_restart
 
 
 def test_a_failover_that_comes_after_the_command_has_ended_is_waited_for(cache, servers, tmp_path):

@@ -77,6 +77,7 @@ def fail_over(world: World, noun: str) -> ProviderFailover:
         back_within=store.entry.back_within_s,
         begins_within=world.suite.limits.fault_effect,
         before_poll=before_each_poll,
+        restart_is_failover=store.address.restart_is_failover,
     )
     return ProviderFailover(world, traffic, None, store, fault, missing=_MISSING).strike(fault)
 
@@ -152,6 +153,7 @@ class ProviderFailoverFault(NothingToRevert):
     begins_within: float  # the seconds that the provider may take in addition
     before_poll: Callable[[float], None] = lambda _: None  # gets the elapsed seconds before each poll; may raise
     clock: Clock = SYSTEM_CLOCK
+    restart_is_failover: bool = False
     kind: str = field(default=means.PROVIDER.kinds[0], init=False)
     why: str = field(default="either server may be the primary, so a failover is not reverted", init=False)
     unstoppable: str = field(default=UNSTOPPABLE, init=False)
@@ -203,11 +205,28 @@ class ProviderFailoverFault(NothingToRevert):
             attach_text("Output of fail_over", output or "(none)")
         if exit_code or not self.effect.proof:
             raise FaultFailed(self._explain_failure(exit_code, waited, output))
+        self._reject_restart()
         if exit_code is None:
             attach_caveat(
                 f"{self.host} has failed over, "
                 f"but {self._command_title} was still running after {waited:.0f} s and was killed."
             )
+
+    def _reject_restart(self) -> None:
+        """Raise FaultFailed if the same server is the primary again, so that no standby was tested."""
+        before, after = self.effect.before, self.effect.streak[-1]
+        if self.restart_is_failover or isinstance(after, str) or not after.is_restart_of(before):
+            return
+        raise FaultFailed(
+            Explanation(
+                f"{self._command_title} has only restarted {self.host}, so the failover could not be tested",
+                observations=[f"before: {describe_poll(before)}; after: {describe_poll(after)}"],
+                remedies=[
+                    "Make the command request a failover. If the provider's standby takes over the primary's disk and "
+                    "address, as on Cloud SQL, set `external.restart_is_failover: true`."
+                ],
+            )
+        )
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
         """Return a sentence that says which server responded at the store's address before and after the failover."""

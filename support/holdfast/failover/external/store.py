@@ -5,13 +5,13 @@ from __future__ import annotations
 import contextlib
 from abc import abstractmethod
 from collections.abc import Iterable, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import ClassVar, NoReturn
 
 from holdfast.base.errors import AccessDenied, Skipped, Unknown
 from holdfast.base.expect import expect
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import Deadline
+from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
 from holdfast.failover.access import access_denied
 from holdfast.failover.base_store import find_any_store
 from holdfast.failover.led_store import Leadership, LedStore
@@ -28,6 +28,7 @@ from holdfast.verdicts.history import Checker
 from holdfast.verdicts.ledger import StoredRow
 
 QUERY_TIMEOUT_S = 5.0  # for one query on a new connection, including DNS and TLS
+_UPTIME_RESOLUTION_S = 2.0  # servers report whole seconds, and the response takes time
 _SAMPLED_CONNECTIONS = 12  # a server that gets a third of all connections is missed by under 1 % of such samples
 
 ADDRESS_NOT_PRIMARY = Rule(
@@ -48,6 +49,18 @@ class Identity:
     server: str  # must also change with a restart: for example its address and start time, or its run id
     primary: bool  # whether it takes writes
     term: str = ""  # its timeline or replication id, if it reports one
+    # At least one of these two is needed to distinguish a failover from a restart.
+    machine: str = field(default="", compare=False)  # stays the same in a restart, such as the server's host name
+    uptime_s: float | None = field(default=None, compare=False)
+    seen_at: float = field(default_factory=SYSTEM_CLOCK.now, compare=False)
+
+    def is_restart_of(self, earlier: Identity) -> bool:
+        """Return whether this primary may be the earlier one in a new process, and not a server that has taken over."""
+        if not self.primary or self.server == earlier.server or self.machine != earlier.machine:
+            return False
+        if self.uptime_s is None:
+            return bool(self.machine)
+        return self.seen_at - self.uptime_s > earlier.seen_at + _UPTIME_RESOLUTION_S
 
     def __str__(self) -> str:
         return f"{self.server}, {'a primary' if self.primary else 'read-only'}"
@@ -131,8 +144,8 @@ class OutsideStore(LedStore, ReadsPlaces, RemovesTestData):
         if addresses := self.addresses():
             observation = f"{self.address} ({', '.join(addresses)}) does not respond: {error}"
             remedy = (
-                "If it is up, check `external.port` and `tls`, and let its firewall or security group admit "
-                f"the pods of the namespace {NAMESPACE}."
+                "If it is up, check `external.port`, and let its firewall or security group admit the pods of the "
+                f"namespace {NAMESPACE}. If it has no TLS, set `tls: false` to send the password without it."
             )
         else:
             observation = f"the name {self.address.host} does not resolve in the namespace {NAMESPACE}"

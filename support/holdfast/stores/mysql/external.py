@@ -46,7 +46,8 @@ class ExternalMysql(OutsideStore, ReportsConnectionLimits):
             response = self.client.run_query("who", self.address.host, within)
         except MysqlQueryFailed as failed:
             raise self.client.as_access_error(str(self.address), failed) or NoAnswer(failed.error) from failed
-        return Identity(response["server"], response["primary"])
+        host_and_port = response["server"].split()[0]  # the start time follows
+        return Identity(response["server"], response["primary"], machine=host_and_port)
 
     def connection_limits(self) -> list[ConnectionLimit]:
         """Return the server's `max_connections` and how many are in use."""

@@ -31,6 +31,7 @@ _SERVER_NAME_SQL = """(coalesce(host(inet_server_addr()), 'the server') || ' (st
   || to_char(pg_postmaster_start_time() AT TIME ZONE 'UTC', 'YYYY-MM-DD HH24:MI:SS.MS') || ')')"""
 # The comment and the volatile function make Pgpool send it to the primary. A server may be read-only by a setting.
 _IDENTITY_SQL = f"""/*NO LOAD BALANCE*/ SELECT {_SERVER_NAME_SQL} AS server, random() AS volatile,
+  host(inet_server_addr()) AS address,
   NOT pg_is_in_recovery() AND current_setting('transaction_read_only') = 'off' AS takes_writes,
   CASE WHEN NOT pg_is_in_recovery() THEN {{timeline}} END AS timeline"""
 # Aurora does not support these WAL functions. Check first, because a failed query logs an ERROR on the server.
@@ -75,7 +76,9 @@ class ExternalPostgres(PostgresBase, OutsideStore, ReportsOtherRisks):
         except SqlError as error:
             denied = authentication.explain_server_rejection(self.name, str(self.address), self.account, error)
             raise denied or NoAnswer(error.error) from error
-        return Identity(str(row["server"]), bool(row["takes_writes"]), str(row["timeline"] or ""))
+        timeline = str(row["timeline"] or "")
+        machine = f"{row['address']} {timeline}"  # behind a proxy, only the timeline may show a promotion
+        return Identity(str(row["server"]), bool(row["takes_writes"]), timeline, machine)
 
     @cached_property
     def _timeline_sql(self) -> str:
