@@ -13,6 +13,13 @@ def with_port(host: str, port: int) -> str:
     return f"{bracket_ipv6(host)}:{port}"
 
 
+def with_default_port(address: str, port: int | None) -> str:
+    """Return an address as it is written in a URL, with `port` added unless it has its own."""
+    address = bracket_ipv6(address)
+    has_port = ":" in address.rpartition("]")[2]
+    return f"{address}:{port}" if port and not has_port else address
+
+
 def is_ip_address(hostname: str) -> bool:
     """Return whether a host, given without brackets or port, is an IP address."""
     return ":" in hostname or hostname.replace(".", "").isdigit()

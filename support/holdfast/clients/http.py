@@ -6,15 +6,23 @@ import hashlib
 import json
 import secrets
 import time
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any, Protocol
 from urllib.parse import urlsplit
 
 import httpx
 
+from holdfast.base.errors import Unknown
+from holdfast.base.explanation import Explanation
 from holdfast.clients.unreadable import unreadable_body
+from holdfast.observer.agent.tls import Tls, client_tls_context
 
+TlsChoice = Callable[[str, object], Tls]  # (base URL, the request as JSON-like data) -> its TLS settings
+UNVERIFIED_REMEDY = (
+    "Use an https:// URL, and name a private CA in the website's `authority`. To send credentials to a host without "
+    "verified TLS, set the website's `verify: {<host>: false}`."
+)
 _QUOTED_LENGTH = 300  # characters of a body that a message quotes
 # The Content-Encoding values that mean compression. Browsers ignore unknown ones, such as UTF-8.
 _COMPRESSIONS = ("br", "zstd", "compress", "x-compress", "x-gzip", "dcb", "dcz")
@@ -108,14 +116,14 @@ class HttpRoute(Protocol):
 class IngressClient:
     """Sends requests to the Ingress controller, with the public host name."""
 
-    def __init__(self, scheme: str, address: str, host: str, run: str) -> None:
+    def __init__(self, scheme: str, address: str, host: str, run: str, choose_tls: TlsChoice | None = None) -> None:
         self.address = address
         self.host = host
         self._base = f"{scheme}://{address}"
         self._run = run
-        # No keep-alive: a request must not be affected by the connection of an earlier one.
-        limits = httpx.Limits(max_keepalive_connections=0)
-        self._client = httpx.Client(limits=limits, follow_redirects=False, verify=False, trust_env=False)  # noqa: S501
+        self._choose_tls = choose_tls
+        self._client = _new_client({})
+        self._verifying_client: httpx.Client | None = None
 
     def send(
         self, method: str, path: str, body: Any = None, headers: Mapping[str, str] | None = None, within: float = 12.0
@@ -135,14 +143,17 @@ class IngressClient:
         """Send one request with the public host name and a request ID, and time it. `content` is passed to httpx."""
         request_headers = {"Host": self.host, "X-Request-ID": request_id(self._run), **(headers or {})}
         sent_id = request_headers["X-Request-ID"]
+        client = self._client_for([path, dict(headers or {}), content])
         # An Ingress controller chooses the certificate, and often the site, by SNI.
         content["extensions"] = {"sni_hostname": urlsplit(f"//{request_headers['Host']}").hostname}
         url = self._base + path
         started = time.monotonic()
         try:
-            with self._client.stream(method, url, headers=request_headers, timeout=within, **content) as response:
+            with client.stream(method, url, headers=request_headers, timeout=within, **content) as response:
                 text = _read_body(response, started + within)
         except (httpx.HTTPError, OSError) as error:
+            if "CERTIFICATE_VERIFY_FAILED" in str(error):
+                raise unverified_error(self._base, str(error)) from error
             return HttpResponse(
                 method, path, 0, "", {}, time.monotonic() - started, _describe_exception(error), sent_id
             )
@@ -151,6 +162,13 @@ class IngressClient:
         if problem:
             text = unreadable_body(problem)
         return HttpResponse(method, path, response.status_code, text, dict(response.headers), elapsed, problem, sent_id)
+
+    def _client_for(self, request: object) -> httpx.Client:
+        tls = self._choose_tls(self._base, request) if self._choose_tls else {}
+        if not tls:
+            return self._client
+        self._verifying_client = self._verifying_client or _new_client(tls)
+        return self._verifying_client
 
     def _compression_error(self, response: httpx.Response) -> str:
         """Return an error message if the body is compressed in a format that httpx cannot decode, or else ""."""
@@ -164,6 +182,20 @@ class IngressClient:
 
     def close(self) -> None:
         self._client.close()
+        if self._verifying_client:
+            self._verifying_client.close()
+
+
+def _new_client(tls: Tls) -> httpx.Client:
+    # No keep-alive: a request must not be affected by the connection of an earlier one.
+    limits = httpx.Limits(max_keepalive_connections=0)
+    return httpx.Client(limits=limits, follow_redirects=False, verify=client_tls_context(tls), trust_env=False)
+
+
+def unverified_error(base: str, reason: str) -> Unknown:
+    """Return the error for a request with credentials that was not sent, because the certificate is not trusted."""
+    headline = f"holdfast did not send credentials to {base}, because it could not verify its certificate."
+    return Unknown(Explanation(headline, observations=[reason], remedies=[UNVERIFIED_REMEDY]))
 
 
 def request_id(run: str) -> str:

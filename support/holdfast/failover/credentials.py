@@ -8,6 +8,8 @@ from collections.abc import Mapping
 from holdfast.base.errors import Unknown
 from holdfast.base.explanation import Explanation
 from holdfast.kube import Json, NotFound
+from holdfast.kube.locality import is_in_cluster
+from holdfast.profiles.external import External
 from holdfast.profiles.tls import ClientTls
 from holdfast.report.redaction import REDACTOR
 from holdfast.scenario.platform.workloads import InstallationView, Workload
@@ -40,15 +42,34 @@ def read_unmasked_secret(workload: Workload, place: str) -> str:
 
 
 def tls_of(workload: Workload, tls: ClientTls | None) -> Mapping[str, str] | None:
-    """Load the client certificate, key and CA that `tls` names from their Secrets. Return None if `tls` is None."""
-    if tls is None:
+    """Load the client certificate, key and CA that `tls` names from their Secrets. Return None if TLS is not required.
+
+    Credentials go to a store outside the cluster only over verified TLS, unless its entry says `tls: false` or
+    `tls: {verify: false}`.
+    """
+    opts_out = not tls.verify if tls else "tls" in workload.entry.model_fields_set
+    must_verify = not opts_out and not (tls and tls.authority) and _sends_credentials_outside(workload)
+    if tls is None and not must_verify:
         return None
+    tls = tls or ClientTls()
     trust = {}
-    if tls.authority == "public":
+    if must_verify or tls.authority == "public":
         trust["public"] = ""
     elif tls.authority:
         trust["authority"] = read_unmasked_secret(workload, tls.authority)
     return {"certificate": workload.system.secret(tls.certificate), "key": workload.system.secret(tls.key), **trust}
+
+
+def _sends_credentials_outside(workload: Workload) -> bool:
+    entry, system = workload.entry, workload.system
+    external = getattr(entry, "external", None)
+    if not isinstance(external, External):
+        return False
+    account = getattr(entry, "account", None)
+    has_no_password = getattr(entry, "password", None) == "" or getattr(account, "secret", None) == ""
+    if has_no_password:
+        return False
+    return not is_in_cluster(system.cluster, external.host, [system.namespace], system.observer.ask_dns)
 
 
 def _environment_of(workload: Workload) -> dict[str, str]:

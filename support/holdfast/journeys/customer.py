@@ -15,11 +15,12 @@ from holdfast.base.errors import Unknown
 from holdfast.base.explanation import Detail, Explanation
 from holdfast.base.public_text import PUBLIC_TEXT
 from holdfast.base.terminal import activity
+from holdfast.clients.http import UNVERIFIED_REMEDY
 from holdfast.journeys import script
 from holdfast.journeys.readiness import await_website
 from holdfast.journeys.script import IdAllocator, Script, Step
 from holdfast.journeys.signing_in import SignInCertainty, credential_names
-from holdfast.journeys.site_settings import build_site_settings
+from holdfast.journeys.site_settings import build_site_settings, sends_credentials
 from holdfast.observer.agent.failure import NetworkFailure
 from holdfast.observer.agent.journeys.performer import SEQ, ActionResult
 from holdfast.observer.agent.journeys.sign_in import Grant, apply_grant, session_uses_grant
@@ -58,6 +59,7 @@ class SharedCustomerState:
     id_counter: Iterator[int] = field(default_factory=itertools.count)
     values: dict[str, Any] = field(default_factory=dict)  # the latest value of each placeholder, except for tokens
     secrets: dict[str, str] = field(default_factory=dict, repr=False)
+    has_credentials: bool = False  # once a request has sent one, any cookie or kept value may be one too
     changes: list[tuple[Step, Session]] = field(default_factory=list, repr=False)  # modifying requests, in order
 
     def generate_id(self, attempt: str = ONE_TIME_ATTEMPT) -> str:
@@ -161,8 +163,11 @@ class Customer:
             [steps, self.sign_in],
             lambda reference: cached_secrets.get(f"secret:{reference}") or self.system.secret(reference),
         )
+        all_steps = [*steps, *self.sign_in]
+        has_credentials = self.shared.has_credentials or bool(cached_secrets) or sends_credentials(all_steps)
+        self.shared.has_credentials = has_credentials
         return {
-            "site": build_site_settings(self.system, self.actions, [*steps, *self.sign_in]),
+            "site": build_site_settings(self.system, self.actions, all_steps, has_credentials=has_credentials),
             "secrets": dict(cached_secrets),
             "session": {
                 "values": self.available_values,
@@ -191,11 +196,14 @@ class Customer:
         return result
 
     def _raise_if_inconclusive(self, result: ActionResult, steps: Sequence[Step]) -> None:
-        """Raise Unknown if a request failed for a missing value, an unreadable response, DNS or a rate limit."""
+        """Raise Unknown if a request failed for a missing value, an unreadable response, TLS, DNS or a rate limit."""
         if result.no_value:
             raise Unknown(missing_value_message(steps[result.step]["sentence"], result.no_value, self.actions))
         if result.failure == NetworkFailure.UNREADABLE:
             raise Unknown(explain_wrong_answer("holdfast could not read the website's response.", result, steps))
+        if result.failure == NetworkFailure.UNTRUSTED:
+            headline = "holdfast did not send a request, because it could not verify the server."
+            raise Unknown(replace(explain_wrong_answer(headline, result, steps), remedies=[UNVERIFIED_REMEDY]))
         if result.failure == NetworkFailure.UNRESOLVED:
             headline = "The cluster's DNS cannot resolve the host name of a request."
             remedy = (

@@ -3,8 +3,11 @@
 from __future__ import annotations
 
 import base64
+import json
+import re
 from collections.abc import Mapping, Sequence
 from typing import Any
+from urllib.parse import urlsplit
 
 from holdfast.base.errors import Unknown
 from holdfast.base.explanation import Explanation
@@ -12,20 +15,37 @@ from holdfast.base.paths import workspace_dir
 from holdfast.journeys.script import Step, absolute_url_hosts
 from holdfast.observer.agent.journeys.links import leading_placeholder
 from holdfast.profiles.actions import Action
-from holdfast.scenario.platform.authority import private_ca, website_host_names
+from holdfast.scenario.platform.authority import contains_credentials, website_host_names
 from holdfast.scenario.platform.installation import Installation
 
+_PLACEHOLDER = re.compile(r"\{\w+\}")
 _MAX_UPLOAD_BYTES = 512 * 1024  # in base64, still below the 1 MB limit of many proxies in front of an API server
 
 
-def build_site_settings(system: Installation, actions: Mapping[str, Action], steps: Sequence[Step]) -> dict[str, Any]:
+def sends_credentials(steps: Sequence[Step]) -> bool:
+    """Return whether one of these requests signs in, or has a password or a token written into it."""
+    for step in steps:
+        sent = [dict(step["values"]), *(step[key] for key in ("target", "query", "headers", "form", "json", "text"))]
+        without_placeholders = json.loads(_PLACEHOLDER.sub("", json.dumps(sent, default=str)))
+        if step["signs_in"] or step["basic"] or contains_credentials(without_placeholders):
+            return True
+    return False
+
+
+def build_site_settings(
+    system: Installation, actions: Mapping[str, Action], steps: Sequence[Step], *, has_credentials: bool
+) -> dict[str, Any]:
     """Return the settings for the observer's HTTP client: the website's URLs, TLS trust, and the files to upload.
 
     Raises Unknown if the CA certificate or a file cannot be read.
     """
     site = system.profile.site
-    verify_tls = bool(site.authority) if site.verify is None else site.verify
-    trust = {"public": "yes", "authority": "\n".join(private_ca(system))} if verify_tls else {}
+    hosts = absolute_url_hosts(actions)
+    trust = system.trust.tls_for(site.hostname, system.website.base, has_credentials=has_credentials)
+    trust_by_host = {}
+    for host in hosts:
+        hostname = urlsplit(f"//{host}").hostname or ""
+        trust_by_host[hostname] = system.trust.tls_for(hostname, f"//{host}", has_credentials=has_credentials)
     upload_paths: list[str] = []
     for step in steps:
         for uploads in step["files"].values():
@@ -34,11 +54,11 @@ def build_site_settings(system: Installation, actions: Mapping[str, Action], ste
     return {
         "url": site.url,
         "base": system.website.base,
-        "hosts": absolute_url_hosts(actions),
+        "hosts": hosts,
         "links": [name for name in links if name],
         "trust": {
             "home": trust,
-            "others": trust if site.verify else {},
+            "others": trust_by_host,
             "names": website_host_names(system) if trust else [],
         },
         "files": {path: read_upload_as_base64(path) for path in upload_paths},

@@ -53,7 +53,7 @@ class StopCondition(Section):
     """<Secret or ConfigMap>/<key> of a private certificate authority. The default is the authorities in the observer's
     image"""
     verify: bool = True
-    """whether the certificate of an https URL is verified"""
+    """whether the certificate of an https URL is verified. `false` also lets credentials leave the cluster over http"""
 
     @field_validator("*")
     @classmethod
@@ -153,8 +153,8 @@ class StopCondition(Section):
         """Reject incomplete or contradictory authentication and TLS settings."""
         if bool(self.user) != bool(self.password) or (self.user and self.token):
             raise ValueError("name either `token`, or both `user` and `password`")
-        if (self.authority or not self.verify) and urlsplit(self.url).scheme != "https":
-            raise ValueError("`authority` and `verify` are for a `url` that begins with https://")
+        if self.authority and urlsplit(self.url).scheme != "https":
+            raise ValueError("`authority` is for a `url` that begins with https://")
         if self.authority and not self.verify:
             raise ValueError("with `verify: false`, `authority` would not be used; keep one of the two")
         return self

@@ -38,16 +38,14 @@ class Server(WorkloadSection):
         if getattr(cls, "outside_keys", None) is None:
             rejected.update(key for key in _EXTERNAL_KEYS if _is_inherited(cls, key, StoreSection))
             if "tls" in cls.model_fields and ClientTls in get_args(cls.model_fields["tls"].annotation):
-                rejected.add("tls.authority")
+                rejected.update(("tls.authority", "tls.verify"))
         return rejected
 
     @model_validator(mode="after")
     def _reject_tls_authority_for_pods(self) -> Server:
         tls = getattr(self, "tls", None)
-        if self.has_pods and isinstance(tls, ClientTls) and tls.authority:
-            raise ValueError(
-                "tls.authority is only for a store with `external`, because pods are reached by IP address"
-            )
+        if self.has_pods and isinstance(tls, ClientTls) and (key := tls.verification_key):
+            raise ValueError(f"tls.{key} is only for a store with `external`, because pods are reached by IP address")
         return self
 
     @property
@@ -89,6 +87,14 @@ class StoreSection(Server):
     recovered_by: str = ""
     """the operator or other mechanism that recovers the store after it has lost all members or its quorum. Set it to
     enable those faults where holdfast has not verified that the store recovers"""
+
+    @model_validator(mode="before")
+    @classmethod
+    def _drop_empty_tls(cls, entry: Any) -> Any:
+        """Treat `tls:` without a value as not set, because only `tls: false` opts out of TLS."""
+        if isinstance(entry, dict) and "tls" in entry and entry["tls"] is None:
+            return {key: value for key, value in entry.items() if key != "tls"}
+        return entry
 
     @field_validator("fail_over", mode="before")
     @classmethod

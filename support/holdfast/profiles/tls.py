@@ -9,11 +9,18 @@ from pydantic import model_validator
 from holdfast.profiles.section import Section
 from holdfast.profiles.values import SecretKeyOrEmpty
 
+UNTRUSTED_STORE_REMEDY = (
+    "Set `tls.authority` to the server's CA, and `external.host` to a name in its certificate. "
+    "To send the password without verifying the server, set `tls.verify` to false."
+)
+NO_TLS_REMEDY = "Enable TLS on the server. To send the password without TLS, set `tls: false` in the profile."
+
 
 class ClientTls(Section):
     """TLS for a store.
 
-    Write `true` if it needs no client certificate. The server is verified only with `authority`.
+    Write `true` if it needs no client certificate. A store outside the cluster gets verified TLS by default, and
+    `false` opts out of that.
     """
 
     certificate: SecretKeyOrEmpty = ""
@@ -21,14 +28,26 @@ class ClientTls(Section):
     key: SecretKeyOrEmpty = ""
     """<secret>/<key> of the client certificate's private key"""
     authority: Literal["public"] | SecretKeyOrEmpty = ""
-    """<secret>/<key> of the CA certificates that verify the server and its name, or `public` for the public CAs. It
-    needs `external`"""
+    """<secret>/<key> of the CA certificates that verify the server and its name, or `public` for the public CAs,
+    which is the default outside the cluster. It needs `external`"""
+    verify: bool = True
+    """whether a server outside the cluster is verified. With `false`, the connection is only encrypted. It needs
+    `external`"""
 
     @model_validator(mode="after")
     def _require_certificate_with_key(self) -> ClientTls:
         if bool(self.certificate) != bool(self.key):
             raise ValueError("name both certificate and key, or neither")
+        if self.authority and not self.verify:
+            raise ValueError("with `verify: false`, `authority` would not be used; keep one of the two")
         return self
+
+    @property
+    def verification_key(self) -> str:
+        """The name of a key that is set and concerns the server's certificate, or "" if there is none."""
+        if self.authority:
+            return "authority"
+        return "verify" if "verify" in self.model_fields_set else ""
 
 
 def section_from_boolean(given: Any) -> Any:

@@ -16,6 +16,7 @@ from holdfast.observer.agent.journeys import exact
 from holdfast.profiles import sentences
 from holdfast.profiles.actions import Action, ActionPhrases
 from holdfast.profiles.background import Background
+from holdfast.profiles.external import Host
 from holdfast.profiles.section import Section
 from holdfast.profiles.values import NameOrEmpty
 
@@ -100,8 +101,8 @@ class Web(Section):
     url: str = Field(pattern=r"^https?://[^/]+$")
     """the public URL without a path, such as http://www.example.org. A host name without a dot is taken as a Service"""
     address: str = ""
-    """the address to connect to for that URL, such as a load balancer. The default is a node with a ready ingress
-    controller"""
+    """the address to connect to for that URL, such as a load balancer. Without a port, it has that of `url`. The
+    default is a node with a ready ingress controller"""
     from_outside: bool | str = False
     """whether to also request the page from the machine that runs holdfast, through a load balancer. Write true, or the
     URL to use for that"""
@@ -116,9 +117,9 @@ class Web(Section):
     authority: str = ""
     """the private certificate authority that customers trust, as <Secret or ConfigMap>/<key>, such as
     site-tls/ca.crt"""
-    verify: bool | None = None
-    """whether actions verify the TLS certificates of all hosts. By default, they verify only the website's certificate,
-    and only if `authority` is set"""
+    verify: bool | dict[Host, bool] | None = None
+    """whether to verify TLS. By default, credentials go to a host outside the cluster only over verified TLS. `false`
+    opts out for the website, and {sso.example.org: false} for that host. With `true`, actions verify every host"""
     write: Write | None = None
     """a shorthand for a journey with a single write and no sign-in"""
     actions: dict[str, Action] = {}
@@ -244,6 +245,17 @@ class Web(Section):
         return self.url.partition("://")[2]
 
     @property
+    def connect_address(self) -> str:
+        """`address` with the port of `url` unless it has its own, or "" if it is not set."""
+        return hosts.with_default_port(self.address, urlsplit(self.url).port) if self.address else ""
+
+    def verifies(self, hostname: str) -> bool | None:
+        """Return what `verify` says about a host, or None if the default applies to it."""
+        if isinstance(self.verify, dict):
+            return self.verify.get(hostname)
+        return self.verify if self.verify or hostname == self.hostname else None
+
+    @property
     def service(self) -> str:
         """The Service that the URL names if its host has no dot, and otherwise ""."""
         name = self.host.partition(":")[0]
@@ -257,7 +269,7 @@ class Web(Section):
     def seen_from_outside(self) -> tuple[str, Web]:
         """Return the base URL to connect to from outside the cluster, and the website whose host name to request."""
         if isinstance(self.from_outside, bool):
-            return f"{self.scheme}://{hosts.bracket_ipv6(self.address) or self.host}", self
+            return f"{self.scheme}://{self.connect_address or self.host}", self
         public = self.model_copy(update={"url": self.from_outside})
         if (public.is_address or public.hostname == "localhost") and not self.service:
             # An IP address or a forwarded port: the ingress still routes by the website's own host name.

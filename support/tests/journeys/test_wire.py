@@ -225,7 +225,7 @@ def test_a_certificate_is_verified_where_the_profile_asks_for_it(
         if trusted:
             scenario.does("Ann", "looks")
         else:
-            with raises_explained(Broken, observation="certificate verify failed"):
+            with raises_explained(Unknown, observation="certificate verify failed"):
                 scenario.does("Ann", "looks")
 
 

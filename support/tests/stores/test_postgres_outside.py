@@ -58,7 +58,7 @@ class Rented:
 
     def scenario(self, *, host: str = HOST, allowed: bool = True, secret: str = "right", **entry: Any) -> World:
         account = {"secret": f"passwords/{secret}", "user": "tenant", "database": "postgres"}
-        whole = {"external": {"host": host, "port": self.members.port}, "account": account, **entry}
+        whole = {"external": {"host": host, "port": self.members.port}, "account": account, "tls": False, **entry}
         profile = {"promises": ["postgres"], "cluster": {"namespace": STORES_NAMESPACE}, "postgres": {"orders": whole}}
         profile["allow"] = {"test_data": {host: "It is a test's own."} if allowed else {}}
         new_world = build_world(
@@ -275,7 +275,7 @@ def test_the_server_is_verified_where_the_profile_asks(rented: Rented) -> None:
     try:
         assert write(rented.store(tls={"authority": "ca/right"}).write())[0] == "ok"
         for host, trusted in ((ADDRESSES[0], "ca/wrong"), (ADDRESSES[0], "public"), (ADDRESSES[1], "ca/right")):
-            with raises_explained(AccessDenied, remedy="`tls.authority` to the CA"):
+            with raises_explained(AccessDenied, remedy="`tls.authority` to the server's CA"):
                 rented.store(host=host, tls={"authority": trusted}).identity()
     finally:
         for member in (0, 1):

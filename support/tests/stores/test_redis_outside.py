@@ -42,7 +42,8 @@ class Rented:
 
     def __init__(self, servers: LocalRedis, *, consent: bool = True, host: str = HOST, **entry: Any) -> None:
         self.names, self.cluster = {"sessions": FIRST}, FakeStoreCluster()
-        whole = {"external": {"host": host, "port": servers.port}, "password": "passwords/right", **entry}
+        whole = {"external": {"host": host, "port": servers.port}, "password": "passwords/right", "tls": False}
+        whole |= entry
         profile = {"promises": ["redis"], "cluster": {"namespace": STORES_NAMESPACE}, "redis": {"sessions": whole}}
         profile |= {"allow": {"test_data": {host: "only tests use it"}}} if consent else {}
         file = written(servers.folder, yaml.safe_dump(profile))

@@ -6,7 +6,6 @@ from collections.abc import Mapping
 from functools import cached_property
 
 from holdfast.base.errors import Unknown
-from holdfast.base.hosts import bracket_ipv6
 from holdfast.checks.web.rate_limits import RateLimitedClient
 from holdfast.scenario.platform.installation import HttpClient, Installation, ingresses_by_node
 
@@ -23,8 +22,10 @@ class SiteInstallation(Installation):
         site = self.profile.site
         if site.service:
             return {}
-        if given := site.address or (site.host if site.is_address else ""):
-            return {given: bracket_ipv6(given)}
+        if site.address:
+            return {site.address: site.connect_address}
+        if site.is_address:
+            return {site.host: site.host}
         try:
             return ingresses_by_node(self.cluster, site.entrance)
         except Unknown:
@@ -38,7 +39,10 @@ class SiteInstallation(Installation):
         if site.service:
             inside = site.host.replace(site.service, f"{site.service}.{self.namespace}", 1)
             bases = {f"the Service {site.service}": f"{site.scheme}://{inside}"}
-        return {name: RateLimitedClient(self.observer, base, site.host, self.run) for name, base in bases.items()}
+        return {
+            name: RateLimitedClient(self.observer, base, site.host, self.run, self.trust.tls_for_request)
+            for name, base in bases.items()
+        }
 
     @cached_property
     def website(self) -> HttpClient:

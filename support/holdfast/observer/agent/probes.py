@@ -264,7 +264,7 @@ class JourneyProbe(_Base):
         # The journal drops attempts with status 429, but one that has written something must stay in it.
         status = 0 if wrote and result.status == TOO_MANY_REQUESTS else result.status
         outcome: AttemptOutcome = "info" if wrote else "fail"
-        unreadable = result.failure == NetworkFailure.UNREADABLE
+        unreadable = result.failure in (NetworkFailure.UNREADABLE, NetworkFailure.UNTRUSTED)  # no verdict on the site
         return Result(
             outcome, error, status, instance=result.instance, facts=facts, unreadable=unreadable, private=private
         )

@@ -10,6 +10,7 @@ from tempfile import NamedTemporaryFile
 from typing import IO
 
 Tls = Mapping[str, str]  # texts in PEM, and the name; each may be missing
+REQUIRED = "required"  # a key of the settings: the requests have credentials, so plain HTTP is refused
 _CACHE_SIZE = 32  # contexts: making one takes longer than a request, and a run has a handful of identities
 _TMPFS = Path("/dev/shm")  # noqa: S108 (a key must be a file to be loaded, and this one is on no disk)
 

@@ -14,12 +14,20 @@ from holdfast.base.errors import Unknown
 from holdfast.base.explanation import Explanation
 from holdfast.base.hosts import bracket_ipv6, with_port
 from holdfast.base.waiting import Deadline
-from holdfast.clients.http import HttpRequest, HttpResponse, IngressClient, with_request_ids
+from holdfast.clients.http import (
+    HttpRequest,
+    HttpResponse,
+    IngressClient,
+    TlsChoice,
+    unverified_error,
+    with_request_ids,
+)
 from holdfast.clients.sql import SqlClient
 from holdfast.kube import Cluster, Json, NotFound
 from holdfast.kube.workloads import is_ready
+from holdfast.observer.agent.failure import NetworkFailure
 from holdfast.observer.load import LoadPlan
-from holdfast.observer.observer import HttpAnswer, Observer
+from holdfast.observer.observer import HttpAnswer, Observer, require_http_answer
 from holdfast.observer.placement import CONTROL_PLANE
 from holdfast.profiles import model
 from holdfast.profiles.stores import CACHE, DATABASE
@@ -27,6 +35,7 @@ from holdfast.profiles.subject import narrow_profile
 from holdfast.report.redaction import REDACTOR
 from holdfast.scenario.cleanup.left_data import ScenarioLeftovers
 from holdfast.scenario.inspections.refusals import KUBERNETES_REJECTIONS, RejectionReason
+from holdfast.scenario.platform.authority import WebsiteTrust
 from holdfast.scenario.platform.services import ServiceReader
 from holdfast.scenario.platform.store_workload import StoreWorkload, workload_class_for
 from holdfast.scenario.platform.workloads import Pod, Workload, WorkloadReader
@@ -203,10 +212,15 @@ class Installation:
         return self._observer()
 
     @cached_property
+    def trust(self) -> WebsiteTrust:
+        """The object that chooses the TLS settings of requests to the website."""
+        return WebsiteTrust(self)
+
+    @cached_property
     def ingress_client(self) -> IngressClient:
         """An HTTP client that reaches the website from this host, through the Ingress."""
         site = self.profile.site
-        client = IngressClient(site.scheme, self.ingress_addresses[0], site.host, self.run)
+        client = IngressClient(site.scheme, self.ingress_addresses[0], site.host, self.run, self.trust.tls_for_request)
         self._opened.append(client)
         return client
 
@@ -218,7 +232,7 @@ class Installation:
         """
         site = self.profile.site
         if site.address:
-            return {site.address: bracket_ipv6(site.address)}
+            return {site.address: site.connect_address}
         return ingresses_by_node(self.cluster, site.entrance)
 
     @property
@@ -233,7 +247,8 @@ class Installation:
         hostname = site.host.partition(":")[0]
         if hostname in self.profile.entry(self.application).services:
             return self.service(self.application)
-        return HttpClient(self.observer, f"{site.scheme}://{self.ingress_addresses[0]}", site.host, self.run)
+        base = f"{site.scheme}://{self.ingress_addresses[0]}"
+        return HttpClient(self.observer, base, site.host, self.run, self.trust.tls_for_request)
 
     def service(self, part: str) -> HttpClient:
         """Return a client for a workload's first Service. Raise ValueError if the profile names none."""
@@ -454,7 +469,8 @@ class EndToEndHealth:
 class HttpClient:
     """An HTTP client for one address, which sends its requests from the observer. It omits empty headers."""
 
-    def __init__(self, observer: Observer, base: str, host: str, run: str) -> None:
+    def __init__(self, observer: Observer, base: str, host: str, run: str, choose_tls: TlsChoice | None = None) -> None:
+        self._choose_tls = choose_tls
         self.base = base
         self.host = host
         self._observer = observer
@@ -465,6 +481,8 @@ class HttpClient:
     ) -> HttpResponse:
         """Send one request. The arguments are those of `IngressClient.send`."""
         call = with_request_ids(HttpRequest(method, path, body, headers or {}), self._run, Host=self.host)
+        if verified := self._send_verified([call], 1, within):
+            return verified[0]
         url = self.base + path
         response = self._observer.ask_http(url, method=method, headers=call.headers, json=body, within=within)
         return _to_http_response(call, response)
@@ -478,8 +496,28 @@ class HttpClient:
     ) -> list[HttpResponse]:
         """Send each request on its own connection. `at_once` limits the concurrency, and 0 means no limit."""
         requests = [with_request_ids(call, self._run, Host=self.host) for call in calls]
+        if verified := self._send_verified(requests, at_once or len(requests), within):
+            return verified
         responses = self._observer.ask_http_often(self.base, requests, at_once or len(requests), within)
         return [_to_http_response(request, response) for request, response in zip(requests, responses, strict=True)]
+
+    def _send_verified(self, calls: Sequence[HttpRequest], at_once: int, within: float) -> list[HttpResponse]:
+        """Send the requests over verified TLS if they need it. Otherwise send nothing, and return an empty list."""
+        contents = [[call.path, dict(call.headers), call.body] for call in calls]
+        tls = self._choose_tls(self.base, contents) if self._choose_tls else {}
+        if not tls:
+            return []
+        queries = []
+        for call in calls:
+            request = {"url": self.base + call.path, "method": call.method, "headers": call.headers, "json": call.body}
+            queries.append({"kind": "http", **request, "tls": tls})
+        responses = []
+        for call, result in zip(calls, self._observer.ask_several(queries, at_once, within), strict=True):
+            answer = require_http_answer(result)
+            if answer.failure == NetworkFailure.UNTRUSTED:
+                raise unverified_error(self.base, answer.error)
+            responses.append(_to_http_response(call, answer))
+        return responses
 
     def secure(self, port: int | None) -> None:
         """Switch to HTTPS, after the server has redirected to it."""

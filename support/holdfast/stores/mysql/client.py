@@ -130,6 +130,9 @@ class MysqlClient:
         remedy = _TLS_REMEDY if "[SSL" in failed.error else _REMEDY_BY_ERROR_CODE.get(failed.code)
         if "CERTIFICATE_VERIFY_FAILED" in failed.error:
             remedy = "Set `tls.authority` to the server's CA, and `external.host` to a name in its certificate."
+            remedy += " To send the password without verifying the server, set `tls.verify` to false."
+        elif "SSL is required but" in failed.error:
+            remedy = "Enable TLS on the server. To send the password without TLS, set `tls: false` in the profile."
         return access_denied(self.store.name, f"{server} responded with {failed.error}", remedy) if remedy else None
 
     def require_safe_account(self, member: MysqlMember) -> None:

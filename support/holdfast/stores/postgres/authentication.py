@@ -8,6 +8,7 @@ from holdfast.base.errors import AccessDenied
 from holdfast.clients.sql import SqlError
 from holdfast.failover.access import access_denied
 from holdfast.profiles import model
+from holdfast.profiles.tls import NO_TLS_REMEDY, UNTRUSTED_STORE_REMEDY
 
 INSUFFICIENT_PRIVILEGE = "42501"  # SQLSTATE of a missing privilege
 GRANT_MONITOR = "GRANT pg_monitor TO {user};"
@@ -17,9 +18,7 @@ _REMEDIES = {
     r"requires a valid client certificate|alert (unknown ca|decrypt error|(bad |unsupported )?certificate)": (
         "Set a client certificate that the server trusts: `tls: {{certificate: <secret>/<key>, key: <secret>/<key>}}`."
     ),
-    r"certificate verify failed|does not match host name|root certificate file": (
-        "Set `tls.authority` to the CA of the server's certificate, and `external.host` to a name in that certificate."
-    ),
+    r"certificate verify failed|does not match host name|root certificate file": UNTRUSTED_STORE_REMEDY,
     r"password authentication failed|no password supplied|SASL authentication failed": (
         "Put the password of {user} into the Secret {secret}, or correct `account.secret` and `account.user`."
     ),
@@ -30,7 +29,7 @@ _REMEDIES = {
         "CREATE DATABASE {database} OWNER {user}; or correct `account.database`."
     ),
     r"permission denied for database": "GRANT CONNECT ON DATABASE {database} TO {user};",
-    r"server does not support SSL": "Remove the key `tls` from the profile.",
+    r"server does not support SSL": NO_TLS_REMEDY,
     r"pg_hba\.conf|certificate|authentication (failed|method)": (
         "Put this line at the top of pg_hba.conf: host {database} {user} <the pods' CIDR> scram-sha-256"
     ),

@@ -108,7 +108,9 @@ class Shop(OnPostgresAndRedis, ReportsVersions):
     def _new_ingress_client(self) -> RetryingIngressClient:
         """Create an HTTP client for the ingress, which is closed when the scenario ends."""
         site = self.profile.site
-        client = RetryingIngressClient(site.scheme, self.ingress_addresses[0], site.host, self.run)
+        client = RetryingIngressClient(
+            site.scheme, self.ingress_addresses[0], site.host, self.run, self.trust.tls_for_request
+        )
         self._opened.append(client)
         return client
 

@@ -8,12 +8,14 @@ postgres:
   pages:
     external: {host: pages.outside.test, port: 5432}
     account: {secret: pages/password, user: holdfast, database: holdfast}
+    tls: false   # these servers have no TLS; leave this out for a real provider
     fail_over: [curl, -fsS, --noproxy, "*", -X, POST, "http://198.18.0.101:8080/failover"]
     back_within_s: 30
 redis:
   sessions:
     external: {host: sessions.outside.test, port: 6379}
     password: redis/password
+    tls: false
     fail_over: [curl, -fsS, --noproxy, "*", -X, POST, "http://198.18.0.103:8080/failover"]
     back_within_s: 30
 web:

@@ -17,6 +17,7 @@ import httpx
 
 from .. import reading
 from ..failure import NetworkFailure
+from ..tls import REQUIRED
 from ..web import CONNECT_S, TOO_MANY_REQUESTS, Reply, exchange, unreadable_reply
 from . import exact, forms, graphql, links, sign_in_pages, templates
 from .cookies import Cookies, cookie_header, store_cookie
@@ -276,9 +277,13 @@ class Browser:
         within, connect_s = step["timeout_s"], step.get("connect_s") or CONNECT_S
         trust = self.site.get("trust") or {"home": {}, "others": {}, "names": []}
         names = list(trust["names"]) if home and len(trust["names"]) > 1 else [""]  # a Service has several DNS names
+        settings = trust["home"] if home else trust["others"].get(urlsplit(url).hostname, {})
+        if REQUIRED in settings and not url.startswith("https://"):
+            error = "not sent: credentials would leave the cluster without TLS"
+            return Reply(0, sent=False, error=error, failure=NetworkFailure.UNTRUSTED)
         while True:
             timeout = max(0.001, min(within, self.deadline - time.monotonic()))
-            tls = {**trust["home" if home else "others"], "name": names[0]}
+            tls = {**settings, "name": names[0]}
             reply = await exchange(url, method, headers, body, timeout, connect_s, tls=tls)
             if reply.failure == NetworkFailure.UNTRUSTED and (names := names[1:]):
                 continue

@@ -122,7 +122,9 @@ def start_browser_session(world: World, company: str) -> BrowserSession:
 def sign_in(system: Shop, person: Person) -> str:
     """Sign in through the HTML form, and return the session cookie's value. Raise Broken if that fails."""
     site = system.profile.site
-    client = RetryingIngressClient(site.scheme, system.ingress_addresses[0], site.host, system.run)
+    client = RetryingIngressClient(
+        site.scheme, system.ingress_addresses[0], site.host, system.run, system.trust.tls_for_request
+    )
     try:
         form = client.send("GET", _SIGN_IN)
         token = _CSRF_TOKEN.search(form.text)
