@@ -18,14 +18,14 @@ Resolve = Callable[[str], Sequence[str]]  # looks a name up in the cluster's DNS
 
 
 def is_in_cluster(cluster: Cluster, host: str, namespaces: Sequence[str], resolve: Resolve) -> bool:
-    """Return whether a host is a Service in front of pods, or the IP address of a node or of such a Service.
+    """Return whether a host is loopback, a Service in front of pods, or the IP address of a node or such a Service.
 
     `namespaces` are searched for an IP address if the account may not list all Services. Raises ApiError.
     """
     try:
         address = ipaddress.ip_address(host)
     except ValueError:
-        return _is_service_name(cluster, host, resolve)
+        return host == "localhost" or _is_service_name(cluster, host, resolve)
     if address.is_loopback or str(address) in _node_addresses(cluster):
         return True
     for service in _readable_services(cluster, namespaces):

@@ -60,7 +60,7 @@ def is_inside(host: str) -> bool:
     "host",
     [
         *("site.shop", "site.shop.svc", "site-0.site.shop.svc.cluster.local", "patroni.shop.svc", "traefik.gateway"),
-        *("172.18.0.2", "10.96.0.5", "192.0.2.1", "::1"),
+        *("172.18.0.2", "10.96.0.5", "192.0.2.1", "::1", "localhost"),
     ],
 )
 def test_services_of_pods_and_nodes_are_inside(host: str) -> None:
