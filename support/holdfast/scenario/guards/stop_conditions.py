@@ -21,6 +21,7 @@ from holdfast.base.errors import Unknown
 from holdfast.base.stops import TrippedCondition
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
 from holdfast.kube import Cluster
+from holdfast.kube.locality import is_in_cluster
 from holdfast.kube.lookups import stored_certificates, stored_text
 from holdfast.observer.agent.failure import NetworkFailure
 from holdfast.observer.agent.reading import text_contains
@@ -28,6 +29,7 @@ from holdfast.observer.observer import AgentClient, HttpAnswer, Observer
 from holdfast.profiles import Profile
 from holdfast.profiles.stop import StopCondition
 from holdfast.report.redaction import REDACTOR, redact, replace_control_characters
+from holdfast.scenario.platform.authority import contains_credentials
 
 # The timeout for a page or for Prometheus. Faults must end within 5 s of a violation. With one reading each second,
 # this leaves 1.5 s for the revert.
@@ -191,12 +193,22 @@ class StopConditions:
             login = f"{condition.user}:{self._credential(condition.password)}"
             headers["authorization"] = f"Basic {base64.b64encode(login.encode()).decode()}"
 
+        if condition.verify and contains_credentials([condition.url, headers]):
+            self._require_tls_outside_cluster(url)
+
         tls = {}
         if condition.authority:
             tls["authority"] = self._certificates(condition.authority)
         elif condition.verify:
             tls["public"] = "yes"
         return {"url": url, "headers": headers, "tls": tls}
+
+    def _require_tls_outside_cluster(self, url: str) -> None:
+        parts = urlsplit(url)
+        if parts.scheme == "https":
+            return
+        if not is_in_cluster(self._cluster, parts.hostname or "", [self._namespace], self._observer().ask_dns):
+            raise Unknown("its credentials would leave the cluster without TLS; use https://, or set `verify: false`")
 
     def _qualified_url(self, url: str) -> str:
         """Add the profile's namespace to a bare Service name, because the observer runs in another namespace."""

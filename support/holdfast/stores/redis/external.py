@@ -13,6 +13,7 @@ from holdfast.failover.access import access_denied, merge_denials
 from holdfast.failover.external.store import QUERY_TIMEOUT_S, Identity, NoAnswer, OutsideStore
 from holdfast.observer.observer import RespError, ServerUnreachable
 from holdfast.observer.plan import MAX_PROBE_RUN_S, ProbePlan, StoreProbe
+from holdfast.profiles.tls import UNTRUSTED_STORE_REMEDY
 from holdfast.report.caveats import attach_caveat
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.store_abilities import ConnectionLimit, ReportsConnectionLimits
@@ -52,8 +53,7 @@ class ExternalRedis(OutsideStore, RespWorkload, ReportsConnectionLimits):
             return self.send_commands(host, *commands, port=self.address.port, within=within)
         except ServerUnreachable as error:
             if "CERTIFICATE_VERIFY_FAILED" in error.reason:
-                remedy = "Set `tls.authority` to the server's CA, and `external.host` to a name in its certificate."
-                raise access_denied(self.name, str(error), remedy) from error
+                raise access_denied(self.name, str(error), UNTRUSTED_STORE_REMEDY) from error
             raise NoAnswer(error.reason) from error
 
     def _read_info(self, within: float = QUERY_TIMEOUT_S) -> dict[str, str]:
@@ -83,7 +83,8 @@ class ExternalRedis(OutsideStore, RespWorkload, ReportsConnectionLimits):
         info = self._read_info(within)
         if info.get("loading") == "1" and info["role"] == "master":
             raise NoAnswer("the server is still loading its data")
-        return Identity(info.get("run_id", "the server"), info["role"] == "master")
+        uptime_s = float(info["uptime_in_seconds"]) if "uptime_in_seconds" in info else None
+        return Identity(info.get("run_id", "the server"), info["role"] == "master", uptime_s=uptime_s)
 
     def _read_primary_info(self, *required_fields: str) -> Mapping[str, str]:
         """Return the primary's INFO fields. Raise Unknown if the server is not a primary, or omits a required field."""
