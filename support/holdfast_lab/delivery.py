@@ -247,11 +247,24 @@ class _Deployer(DeployedSystem):
             names += [
                 namespace["name"] for namespace in namespaces if ownership.is_restore_namespace(namespace, self.system)
             ]
+            # Only a system with its own operator has cluster-scoped objects.
+            shared = manifests.find_cluster_scoped(self.rendered()) if "module" in self.system.delivery else []
+            ownership.require_no_foreign_resources(self._custom_resources(shared), names, self.system)
             self._kubectl("delete", "namespace", *names, "--ignore-not-found", "--wait=true")
-            if "module" in self.system.delivery:  # only a system with its own operator has cluster-scoped objects
-                cluster_scoped = yaml.safe_dump_all(manifests.find_cluster_scoped(self.rendered()))
-                self._kubectl("delete", "--ignore-not-found", "--wait=true", "-f", "-", stdin=cluster_scoped)
+            if shared:
+                self._kubectl(
+                    "delete", "--ignore-not-found", "--wait=true", "-f", "-", stdin=yaml.safe_dump_all(shared)
+                )
         self.outside.remove()
+
+    def _custom_resources(self, documents: list[Object]) -> list[Object]:
+        """Return the objects in the cluster whose kinds the CustomResourceDefinitions among these manifests define."""
+        names = [item["metadata"]["name"] for item in documents if item["kind"] == "CustomResourceDefinition"]
+        if not names:
+            return []
+        installed = self._kubectl("get", "customresourcedefinitions", *names, "--ignore-not-found", "-o", "name")
+        kinds = [name.rpartition("/")[2] for name in installed.split()]
+        return json.loads(self._kubectl("get", ",".join(kinds), "-A", "-o", "json"))["items"] if kinds else []
 
     def annotate(self, name: str, value: str | None) -> None:
         """Set an annotation on the system's namespace, or remove it if `value` is None."""

@@ -45,15 +45,31 @@ def require_no_foreign_namespace(namespaces: Sequence[Object], system: ExampleSy
 
 
 def require_no_foreign_workloads(workloads: Sequence[Object], system: ExampleSystem) -> None:
-    """Raise Refusal if deleting the system's namespace would also delete workloads that holdfast did not deploy.
-
-    Earlier releases did not label their workloads, so the check is skipped if no workload has the label.
-    """
+    """Raise Refusal if deleting the system's namespace would also delete workloads that holdfast did not deploy."""
     foreign = [workload["metadata"]["name"] for workload in workloads if not belongs_to(workload["metadata"], system)]
-    if foreign and len(foreign) < len(workloads):
+    if foreign:
         raise Refusal(
             f"The namespace {system.namespace} must be deleted, but contains workloads that holdfast did not deploy: "
             f"{', '.join(foreign)}.",
             "Move them to another namespace. Nothing was changed.",
+            ExitCode.IN_THE_WAY,
+        )
+
+
+def require_no_foreign_resources(resources: Sequence[Object], namespaces: Sequence[str], system: ExampleSystem) -> None:
+    """Raise Refusal if one of these custom resources is outside the system's namespaces.
+
+    Deleting a CustomResourceDefinition deletes every object of its kind, such as a user's database with its volumes.
+    """
+    foreign = []
+    for resource in resources:
+        namespace, name = resource["metadata"].get("namespace"), resource["metadata"]["name"]
+        if namespace not in namespaces:
+            foreign.append(f"the {resource['kind']} {'/'.join(filter(None, (namespace, name)))}")
+    if foreign:
+        raise Refusal(
+            f"The operator of {system.name} must be removed, but that would delete {', '.join(foreign)}, "
+            "which holdfast did not deploy.",
+            "Save what you need, and delete them. Nothing was changed.",
             ExitCode.IN_THE_WAY,
         )

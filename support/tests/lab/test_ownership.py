@@ -1,5 +1,6 @@
 """holdfast never scales, overwrites or removes what it did not deploy, even in a namespace named like a set-up."""
 
+import json
 from unittest.mock import MagicMock
 
 import pytest
@@ -7,7 +8,7 @@ import pytest
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.progress import ProgressReporter
 from holdfast.profiles import load_profile
-from holdfast_lab import delivery, hooks, systems
+from holdfast_lab import delivery, hooks, kubectl, systems
 from holdfast_lab.embedded.platform import EmbeddedProvider
 from holdfast_lab.systems import LABEL, SETUPS, ExampleSystem
 from support.tests.lab.cluster_access import fake_cluster_access
@@ -42,11 +43,32 @@ def test_nothing_is_deployed_into_a_users_namespace(fake_kubectl):
     assert refused.value.exit_code == ExitCode.IN_THE_WAY
 
 
-def test_a_namespace_with_a_foreign_workload_is_not_removed(fake_kubectl):
+@pytest.mark.parametrize("ours", [[], [{"metadata": {"name": "ours", "labels": {LABEL: PATRONI.name}}}]])
+def test_a_namespace_with_a_foreign_workload_is_not_removed(fake_kubectl, ours):
     fake_kubectl.namespace["labels"] = {LABEL: PATRONI.name}
-    fake_kubectl.workloads.append({"metadata": {"name": "ours", "labels": {LABEL: PATRONI.name}}})
+    fake_kubectl.workloads += ours
     with pytest.raises(Refusal, match=r"did not deploy: orders\."):
         delivery.remove(PATRONI, EmbeddedProvider())
+
+
+def test_an_operator_that_runs_a_users_database_is_not_removed(fake_kubectl, monkeypatch):
+    cnpg, kind = ExampleSystem("cnpg", SETUPS), "clusters.postgresql.cnpg.io"
+    fake_kubectl.namespace, fake_kubectl.workloads = {"name": cnpg.namespace, "labels": {LABEL: cnpg.name}}, []
+    definition = {"kind": "CustomResourceDefinition", "metadata": {"name": kind}}
+    monkeypatch.setattr(delivery._Deployer, "rendered", lambda _: [definition])
+    databases = [
+        {"kind": "Cluster", "metadata": {"name": "orders", "namespace": namespace}}
+        for namespace in (cnpg.namespace, "billing")
+    ]
+    outputs = {
+        "customresourcedefinitions": f"customresourcedefinition.apiextensions.k8s.io/{kind}\n",
+        kind: json.dumps({"items": databases}),
+    }
+    monkeypatch.setattr(
+        kubectl, "run", lambda platform, words, **more: outputs.get(words[1]) or fake_kubectl(platform, words, **more)
+    )
+    with pytest.raises(Refusal, match="would delete the Cluster billing/orders, which"):
+        delivery.remove(cnpg, EmbeddedProvider())
 
 
 @pytest.mark.parametrize(("delivered", "awake"), [({"patroni": "databases"}, [PATRONI]), ({}, [])])
