@@ -3,7 +3,8 @@
 There are three kinds:
 
 - Overload. When requests fail or are late, the observer drops to its lowest rate for a while, and then raises the rate
-  again. Each such slow phase is an experiment: trouble that comes and goes with the rate is ours.
+  again. Each such slow phase is an experiment: failures that come and go with the rate are ours. If only delays do,
+  they explain only the requests that timed out in the queue.
 - Bursts. A few requests fail just when the observer speeds up to collect a sample, and none after it has slowed down.
 - Collisions. A slow target makes our writes overlap, and rejects a few of them with 409 Conflict.
 
@@ -63,8 +64,7 @@ def find_self_inflicted_failures(journal: Journal, since: float, until: float = 
     # The probes of one agent slow down together, so they are judged together.
     phases = [phase for phase in journal.slow_phases if since <= phase.start < until]
     slowed = [attempt for attempt in attempts if _was_slowed(attempt.probe, phases)]
-    for start, end in _find_overloads(slowed, _common_phases(phases)):
-        suspects.extend(_started_between(slowed, start, end))
+    suspects.extend(_find_overloaded(slowed, _common_phases(phases)))
 
     for probe in {attempt.probe for attempt in attempts if attempt.extra == "hurried"}:
         probe_attempts = [attempt for attempt in attempts if attempt.probe == probe]
@@ -142,7 +142,9 @@ class _BackoffExperiment:
     is_outage: bool  # whether requests failed in a way that overload cannot explain
     relapsed: bool  # whether requests began to fail at the lowest rate
     had_failures: bool  # before this phase
+    has_failures: bool  # during it
     had_queue: bool  # before this phase
+    queue_drained_at: float  # the latest start of a request that had to wait behind those from before this phase
     final_streak: int
     trouble_at_full_rate: float  # the share of failed or late requests since the rate was raised before this phase
 
@@ -201,7 +203,17 @@ def _evaluate_phase(
         trouble_at_full_rate = _trouble_share(
             _started_between(attempts, phase.rate_raised_at, phase.start), late_after_s
         )
-    return _BackoffExperiment(phase, is_outage, relapsed, had_failures, bool(late), streak, trouble_at_full_rate)
+    return _BackoffExperiment(
+        phase,
+        is_outage,
+        relapsed,
+        had_failures,
+        has_failures=kept_failing_s > 0,
+        had_queue=bool(late),
+        queue_drained_at=phase.start + longest_wait_s,
+        final_streak=streak,
+        trouble_at_full_rate=trouble_at_full_rate,
+    )
 
 
 def _application_fails(attempts: Sequence[Attempt], late_after_s: float) -> bool:
@@ -229,8 +241,8 @@ def _trouble_share(attempts: Sequence[Attempt], late_after_s: float) -> float:
     return sum(troubled) / (len(troubled) - troubled.index(True))
 
 
-def _find_overloads(attempts: Sequence[Attempt], phases: Sequence[SlowPhase]) -> Iterator[TimeRange]:
-    """Yield the periods in which holdfast's own traffic overloaded the service.
+def _find_overloaded(attempts: Sequence[Attempt], phases: Sequence[SlowPhase]) -> Iterator[Attempt]:
+    """Yield the requests whose failure an overload by holdfast's own traffic would explain.
 
     `phases` are the periods in which holdfast lowered its request rate. Overload is proved if failures came back at the
     full rate, stopped at the low rate, and never began at the low rate. It lasts until a real outage, or until the
@@ -240,14 +252,21 @@ def _find_overloads(attempts: Sequence[Attempt], phases: Sequence[SlowPhase]) ->
     if not _proves_overload(experiments):
         return
 
+    failing = [experiment for experiment in experiments if experiment.had_failures or experiment.has_failures]
+    have_failures_recurred = sum(experiment.helped for experiment in failing) > 1
     for episode, end in _episodes(attempts, experiments):
         if not any(experiment.trouble_at_full_rate for experiment in episode):
             continue
-        if any(experiment.had_failures for experiment in episode):
-            yield _overload_start(attempts, episode[0].phase), end
+        if not have_failures_recurred:  # a rollout on a busy node looks the same: delays, and one outage
+            for experiment in episode:
+                start = _overload_start(attempts, experiment.phase)
+                queued = _started_between(attempts, start, experiment.queue_drained_at)
+                yield from (attempt for attempt in queued if attempt.seconds >= _LONG_WAIT_S)
+        elif any(experiment.had_failures for experiment in episode):
+            yield from _started_between(attempts, _overload_start(attempts, episode[0].phase), end)
         else:  # our load has only caused queues, so it explains no failure at a time without one
             for experiment in episode:
-                yield _overload_start(attempts, experiment.phase), experiment.phase.end
+                yield from _started_between(attempts, _overload_start(attempts, experiment.phase), experiment.phase.end)
 
 
 def _episodes(

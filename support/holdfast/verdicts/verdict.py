@@ -102,7 +102,7 @@ class Measurement:
         verdict = judge(self.bounds, limit, self.evidence, needed)
         may_be_own_load = self.bounds_without_own_load is not None and self.bounds_without_own_load.lower <= limit
         if verdict.kind in ("broken", "inconclusive") and may_be_own_load:
-            return Verdict("invalid", describe_own_failures(self.own_failures))
+            return Verdict("invalid", f"down for {self.bounds}, but {describe_own_failures(self.own_failures)}")
         if verdict.kind in ("unknown", "inconclusive") and self.evidence.slowed:
             return replace(
                 verdict, reason=f"{verdict.reason}; holdfast had to lower its request rate: {OVERLOAD_REMEDY}"
@@ -247,7 +247,7 @@ def errors_before(attempts: Sequence[Attempt], fault: float) -> list[str]:
 def describe_own_failures(failures: int) -> str:
     """Describe failures that holdfast's own load has caused, with the remedy."""
     return (
-        f"{failures} failures were caused by holdfast's own load or by conflicts between its requests: "
+        f"{failures} failures came and went with holdfast's own load, or were conflicts between its requests: "
         f"{OVERLOAD_REMEDY}"
     )
 

@@ -88,6 +88,7 @@ def test_failures_that_depend_on_the_rate_are_inconclusive(capacity, planned):
     journal = simulate(LoadSheddingServer(capacity_during_fault(capacity)), 70, planned)
     for found in (verdict(journal, 1), verdict(journal, 1, Moment(FAULT, FAULT + 0.1))):
         assert found.kind == "invalid"
+        assert found.reason.startswith("down for ")
         assert "most_per_second" in found.reason
     for matcher in (served.has_error_rate_at_most(0), served.has_error_rate_at_most(1)):
         with raises_explained(Unknown, headline="most_per_second"):
@@ -165,15 +166,19 @@ def test_trouble_just_after_a_slow_moment_is_no_overload(trouble, seconds):
     assert max(later.start - earlier.start for earlier, later in itertools.pairwise(journal.attempts())) < 1.1
 
 
-@pytest.mark.parametrize(("status", "kind"), [(500, "broken"), (503, "invalid")])
-def test_a_queue_explains_an_unready_pod_but_no_prompt_errors_of_the_application(status, kind):
+@pytest.mark.parametrize(
+    "outage",
+    [(0.02, Result("fail", "error", 500)), (0.02, Result("fail", "error", 503)), (0.002, REFUSED), (60, OK)],
+    ids=["application error", "no ready pod", "refused", "silent"],
+)
+def test_delays_on_a_busy_node_do_not_excuse_a_single_outage(outage):
     def target(now):
         if FAULT + 2.8 <= now < FAULT + 11:
-            return 0.02, Result("fail", "error", status)
+            return outage
         is_busy = FAULT <= now < FAULT + 1.6 or FAULT + 15 <= now < FAULT + 17
         return 0.95 if is_busy else 0.06, OK
 
-    assert verdict(simulate(target, 60, 10), 2).kind == kind
+    assert verdict(simulate(target, 60, 10), 2).kind == "broken"
 
 
 def test_the_wait_for_a_lock_is_not_blamed_on_the_rate():
