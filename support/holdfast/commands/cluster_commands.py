@@ -15,11 +15,12 @@ if TYPE_CHECKING:
 
 
 def status(options: argparse.Namespace) -> int:
-    """Print the state of the cluster, its active faults and leftover test data. Return the exit code.
+    """Print the state of the cluster, its runs, active faults and leftover test data. Return the exit code.
 
     With --forget, also dismiss the matching notices about leftover data.
     """
     from holdfast.clusters import choice
+    from holdfast.commands.run_status import describe_runs
     from holdfast.faults import intents
     from holdfast.kube import ApiError
     from holdfast.observer import agents
@@ -43,6 +44,8 @@ def status(options: argparse.Namespace) -> int:
     with contextlib.suppress(ApiError):
         for line in agents.legacy_observer_warnings(target.connect()):
             print(f"  {line}")
+    for line in describe_runs(target.connect()):
+        print(f"  {line}")
     with contextlib.suppress(ApiError):  # an account that may not read fault records has injected no faults
         for fault in intents.read_all(target.connect()):
             print(f"  active fault of run {fault.run}: {fault.target} ({fault.kind}); `holdfast halt` reverts it")

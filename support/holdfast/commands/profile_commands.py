@@ -114,7 +114,7 @@ def _print_record_estimates(echo: Echo) -> None:
 
 
 def halt(echo: Echo, log: Echo) -> int:
-    """Stop disruptive runs and revert all faults in the selected profiles' clusters. Return the exit code.
+    """Stop all runs and revert all faults in the selected profiles' clusters. Return the exit code.
 
     This works even if a profile or the promise catalogue is invalid.
     """
@@ -157,10 +157,10 @@ def _contexts_of(name: str, log: Echo) -> list[str]:
 
 
 def _halt_context(context: str, echo: Echo, log: Echo) -> None:
-    """Stop disruptive runs, revert faults and delete probe pods in one cluster. "" means the default context."""
+    """Stop all runs, revert faults and delete probe pods in one cluster. "" means the default context."""
     from holdfast.clusters import choice
-    from holdfast.faults import lease
     from holdfast.faults.halt import halt as revert_faults
+    from holdfast.faults.halt import stop_all_runs
     from holdfast.kube.errors import ApiError, Forbidden
     from holdfast.observer import probe_pods
 
@@ -171,7 +171,7 @@ def _halt_context(context: str, echo: Echo, log: Echo) -> None:
     cluster = target.connect()
     location = f"context {cluster.context} at {cluster.server}"
     try:
-        stopped = lease.stop_runs(cluster)  # first, or they would inject their next fault
+        stopped = stop_all_runs(cluster)  # first, or they would inject their next fault
         reverted = revert_faults(cluster, target.platform) or [f"no fault is active in {location}"]
         for line in [*stopped, *reverted]:
             echo(line)

@@ -1,13 +1,14 @@
-"""`holdfast halt`: reverts every recorded fault, of any run."""
+"""`holdfast halt`: stops every run with its traffic, and reverts every recorded fault."""
 
 from __future__ import annotations
 
+import contextlib
 from collections.abc import Sequence
 
 from holdfast.base.errors import Refusal
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
 from holdfast.clusters.base import ClusterProvider, NodeFaults
-from holdfast.faults import intents
+from holdfast.faults import intents, lease
 from holdfast.faults.intents import (
     ByDeletion,
     ByItself,
@@ -21,13 +22,29 @@ from holdfast.faults.intents import (
 )
 from holdfast.faults.janitor_agent.reverting import latest_first_key
 from holdfast.kube.client import Cluster
-from holdfast.kube.errors import ApiError
+from holdfast.kube.errors import ApiError, Forbidden, NotFound
 from holdfast.kube.lookups import uid_of
+from holdfast.observer import load, presence
+from holdfast.observer.install import NAMESPACE, ROLE
 
 _COMMAND_TIMEOUT_S = 10.0
 _CONTROLLER_DELAY_S = 1.0  # time for a controller to see its restored template and stop creating defective pods
 _REMOVAL_TIMEOUT_S = 60.0  # for the pods and PVCs of a restored backup
 _NODE_REVERT_METHODS = ("power_on", "reconnect", "unfreeze")  # NodeFaults methods that an intent may name
+
+
+def stop_all_runs(cluster: Cluster) -> list[str]:
+    """Tell every run to stop, and delete the Jobs that generate load. Return the lines of output."""
+    lines = lease.stop_runs(cluster)
+    try:
+        lines += [f"run {run} will stop, if it is still running" for run in presence.halt_runs(cluster)]
+        with contextlib.suppress(Forbidden, NotFound):  # an account that may not list them has started none
+            for job in cluster.list("jobs", NAMESPACE, labels=f"{ROLE}={load.ROLE}"):
+                cluster.delete("jobs", job["metadata"]["name"], NAMESPACE)
+                lines.append(f"deleted the load generator {job['metadata']['name']}")
+    except ApiError as error:  # the faults must be reverted all the same
+        lines.append(f"some traffic could not be stopped: {error}")
+    return list(dict.fromkeys(lines))
 
 
 def halt(cluster: Cluster, platform: ClusterProvider, only: Sequence[Intent] | None = None) -> list[str]:

@@ -22,7 +22,7 @@ from holdfast.kube import Json
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import ApiError, TruncatedResponse
 from holdfast.kube.workloads import is_ready
-from holdfast.observer import agents, token
+from holdfast.observer import agents, heartbeat, token
 from holdfast.observer.agent.bootstrap import CANNOT_LOAD, NEEDS_BUNDLE
 from holdfast.observer.agent.failure import NetworkFailure
 from holdfast.observer.bundle import BundleRejected, bundle_for, requirements_of
@@ -169,6 +169,21 @@ class Observer:
         if not (pods := self._ready_pods_by_node()):
             raise ObserverError("no observer pod is ready on any node")
         return [self._client_for_pod(pods[node]) for node in self._sort_safest_first(pods)]
+
+    def traffic(self) -> dict[str, float]:
+        """Return the requests per second of each probe run, on the observers that respond. Raises `ObserverError`."""
+        rates: dict[str, float] = {}
+        try:
+            pods = self._cluster.list("pods", NAMESPACE, labels=self._selector)
+        except ApiError as error:
+            raise ObserverError(f"the observer's pods cannot be listed: {error}") from error
+        for pod in filter(is_ready, pods):
+            for forwarded in (False, True):
+                self._forwarded = forwarded
+                with contextlib.suppress(ApiError):
+                    rates |= self._client_for_pod(pod).traffic()
+                    break
+        return rates
 
     def existing_pods(self) -> set[str]:
         """Return the names of the observer's pods that are not being deleted. Raises `ApiError`."""
@@ -333,6 +348,7 @@ class Observer:
         if private:
             body["key"] = private.key
         agent.call("POST", "runs", body, _OVERHEAD_S)
+        heartbeat.keep_alive(agent, name)
         return ProbeRun(name, agent, _OVERHEAD_S, private=private, plan=body)
 
     def _ask(self, question: dict[str, Any], within: float, node: str | None) -> dict[str, Any]:
@@ -454,6 +470,11 @@ class AgentClient:
     def lines(self, run: str, start: int, within: float) -> bytes:
         """Return a chunk of the named run's journal, from byte offset `start`. Raises `ObserverError`."""
         return self._send("GET", f"runs/{run}/lines?from={start}", None, within)
+
+    def traffic(self) -> dict[str, float]:
+        """Return the requests per second of each of the agent's probe runs. This uploads no code. Raises `ApiError`."""
+        status, content = self._exchange("GET", "traffic", None, _PROXY_S)
+        return dict(json.loads(content)) if status < 300 else {}
 
     def clock(self) -> ClockReading:
         """Measure the offset of the agent's clock from the local one. Raises `ObserverError`."""

@@ -9,7 +9,7 @@ from typing import Any, Literal, Protocol
 from holdfast.base.compat import keep_old_fields
 from holdfast.observer.writer_limits import WriterLimits, current_limits
 
-# After this time a run ends by itself, even if holdfast has died. The longest observation takes ten minutes.
+# After this time a run ends by itself, even if its observer is cut off. The longest observation takes ten minutes.
 MAX_PROBE_RUN_S = 900.0
 # Slow traffic to a website outlasts the `seconds` of its plan while holdfast reads its journal, up to this time.
 # A store's writers never do: after MAX_PROBE_RUN_S, their data may expire or be removed as a leftover.

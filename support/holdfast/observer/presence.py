@@ -1,4 +1,4 @@
-"""Tracks the active runs in a cluster by heartbeats, so that nothing is uninstalled while one uses it.
+"""Tracks the active runs in a cluster by heartbeats, to list them, halt them, and uninstall nothing they use.
 
 Runs and removals write to one ConfigMap, and each reads the other entries from the response to its own write. So if two
 start at once, at least one sees the other. It is a ConfigMap because a read-only account may not write Leases.
@@ -13,12 +13,14 @@ import threading
 from collections.abc import Collection, Iterator
 from dataclasses import dataclass
 
+from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
 from holdfast.kube import Json
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import ApiError, Conflict, NotFound
 from holdfast.kube.lookups import find
 from holdfast.kube.owned import require_not_foreign
+from holdfast.observer import heartbeat
 from holdfast.observer.install import MANAGED, NAMESPACE, NotInstalled
 
 CONFIG_MAP = "runs"
@@ -26,6 +28,7 @@ HEARTBEAT_TIMEOUT_S = 30.0  # time without a heartbeat after which a run counts 
 _RENEW_S = 5.0
 _RETENTION_S = 86_400.0  # how long a dead run's entry tells `holdfast uninstall` whose leftovers it finds
 _REMOVAL_S = 120.0  # longest wait for a removal
+_HALTED = ".halted"  # after an entry's key, this makes the key by which `holdfast halt` tells that process to stop
 
 
 @dataclass(frozen=True, slots=True)
@@ -38,6 +41,7 @@ class HeartbeatEntry:
     is_removal: bool
     heartbeat_age_s: float  # seconds since its last renewal, by the API server's clock
     is_watch: bool = False  # whether the run is one of `holdfast watch`
+    command: str = ""  # the team's command that the process is waiting for, and where it runs
 
     @property
     def alive(self) -> bool:
@@ -62,6 +66,7 @@ class Presence:
         if is_watch:
             self._entry["watch"] = True
         self._stale: list[str] = []
+        self.is_halted = False
         with contextlib.suppress(ApiError):  # `renew` reports that
             require_not_foreign(self._cluster, "configmaps", CONFIG_MAP, NAMESPACE)
         self._lock, self._ended = threading.Lock(), threading.Event()
@@ -72,11 +77,13 @@ class Presence:
         self._thread.start()
 
     def stop(self) -> None:
-        """Stop the heartbeats, and delete this process's entry."""
+        """Stop the heartbeats, and delete this process's entry, unless it leaves a command running."""
         self._ended.set()
         self._thread.join()
+        if self._entry.get("command"):  # it is still running, and `holdfast status` must say so
+            return
         with contextlib.suppress(ApiError):  # then it expires
-            self._cluster.patch("configmaps", CONFIG_MAP, {"data": {self._key: None}}, NAMESPACE)
+            self._cluster.patch("configmaps", CONFIG_MAP, {"data": _deletions([self._key])}, NAMESPACE)
 
     def renew(self) -> list[HeartbeatEntry]:
         """Write this process's heartbeat to the shared ConfigMap, and return those of all other holdfast processes.
@@ -85,7 +92,11 @@ class Presence:
         """
         with self._lock:
             entry_json = json.dumps({**self._entry, "at": self._cluster.now().timestamp()})
-            by_key = _parse_entries(self._cluster, self._write(entry_json))
+            config_map = self._write(entry_json)
+            self.is_halted |= self._key + _HALTED in (config_map.get("data") or {})
+            if self.is_halted:
+                heartbeat.stop_all_traffic()
+            by_key = _parse_entries(self._cluster, config_map)
             self._stale = [key for key, entry in by_key.items() if entry.heartbeat_age_s > _RETENTION_S]
             return [entry for key, entry in by_key.items() if key != self._key]
 
@@ -117,9 +128,15 @@ class Presence:
         self._entry["uses"] = sorted({*self._entry["uses"]} - {workload})
         self.renew()
 
+    def name_command(self, command: str) -> None:
+        """Publish the team's command that this process is waiting for, or with "" that there is none."""
+        self._entry["command"] = command
+        with contextlib.suppress(ApiError):  # the next heartbeat has it too
+            self.renew()
+
     def _write(self, entry_json: str) -> Json:
         """Store this process's entry and drop stale ones, creating the ConfigMap if needed. Return the ConfigMap."""
-        change = {"data": {**dict.fromkeys(self._stale), self._key: entry_json}}
+        change = {"data": {**_deletions(self._stale), self._key: entry_json}}
         with contextlib.suppress(NotFound):
             return self._cluster.patch("configmaps", CONFIG_MAP, change, NAMESPACE)
         metadata = {"name": CONFIG_MAP, "labels": MANAGED}
@@ -152,6 +169,28 @@ def end() -> None:
     """Stop this process's heartbeats and unregister its run, if it has one."""
     while _of_this_process:
         _of_this_process.pop().stop()
+
+
+def name_command(command: str) -> None:
+    """Publish the team's command that this process is waiting for, so that it is known if the process is killed."""
+    for presence in _of_this_process:
+        presence.name_command(command)
+
+
+def require_not_halted() -> None:
+    """Raise Refusal if `holdfast halt` has told this process's run to stop."""
+    if any(presence.is_halted for presence in _of_this_process):
+        message = "Inconclusive: this run was stopped with `holdfast halt`."
+        raise Refusal(message, "Start the run again.", ExitCode.INTERRUPTED)
+
+
+def halt_runs(cluster: Cluster) -> list[str]:
+    """Tell every run that may be alive to stop, and return their names. Raises `ApiError`."""
+    by_key = _parse_entries(cluster, find(cluster, "configmaps", CONFIG_MAP, NAMESPACE))
+    live = {key: entry.run for key, entry in by_key.items() if entry.alive and not entry.is_removal}
+    if live:
+        cluster.patch("configmaps", CONFIG_MAP, {"data": {key + _HALTED: "true" for key in live}}, NAMESPACE)
+    return sorted(set(live.values()))
 
 
 @contextlib.contextmanager
@@ -197,7 +236,12 @@ def forget(cluster: Cluster, runs: Collection[str]) -> None:
     """Delete the heartbeat entries of these runs, if they are dead. Raises `ApiError`."""
     by_key = _parse_entries(cluster, cluster.get("configmaps", CONFIG_MAP, NAMESPACE))
     if dead := [key for key, entry in by_key.items() if entry.run in runs and not entry.alive]:
-        cluster.patch("configmaps", CONFIG_MAP, {"data": dict.fromkeys(dead)}, NAMESPACE)
+        cluster.patch("configmaps", CONFIG_MAP, {"data": _deletions(dead)}, NAMESPACE)
+
+
+def _deletions(keys: Collection[str]) -> dict[str, None]:
+    """Return the data of a patch that deletes these entries, and the requests to halt them."""
+    return dict.fromkeys([*keys, *(key + _HALTED for key in keys)])
 
 
 @contextlib.contextmanager
@@ -223,5 +267,6 @@ def _parse_entries(cluster: Cluster, body: Json) -> dict[str, HeartbeatEntry]:
                 stored["removes"],
                 now - stored["at"],
                 is_watch="watch" in stored,
+                command=stored.get("command", ""),
             )
     return by_key

@@ -42,7 +42,7 @@ class AgentConnection(Protocol):
 
 
 class ProbeRun:
-    """Controls probes that are running in the cluster. If holdfast dies, they continue until their deadline.
+    """Controls probes that are running in the cluster. If holdfast dies, the observer stops them.
 
     Times are seconds on the monotonic clock of the agent's node. `to_suite_time` makes runs on two nodes comparable, to
     within `clock.uncertainty` seconds.

@@ -22,6 +22,7 @@ from holdfast.faults.stop import StopMonitor
 from holdfast.kube import ApiError, Cluster
 from holdfast.kube.admission import skip_if_denied
 from holdfast.kube.rollouts import why_cannot_roll_out
+from holdfast.observer import heartbeat
 from holdfast.observer.install import NAMESPACE
 from holdfast.observer.observer import Observer
 from holdfast.profiles import Profile
@@ -100,11 +101,12 @@ def create_stop_watch(
     if not any(candidate.stop_when for candidate in profiles):
         return StopMonitor()
     conditions = StopConditions(profile, cluster, observer) if profile.stop_when else None
-    return StopMonitor(StopMarker(results_dir()), conditions, _announce_stop)
+    return StopMonitor(StopMarker(results_dir()), conditions, _on_stop)
 
 
-def _announce_stop(stop: RunStop | str) -> None:
-    """Report on the console and in the chat that a stop condition has ended the run."""
+def _on_stop(stop: RunStop | str) -> None:
+    """Stop the traffic, and report on the console and in the chat that a stop condition has ended the run."""
+    heartbeat.stop_all_traffic()
     print_run_stop(stop)
     announcements.queue_message(stop.summary if isinstance(stop, RunStop) else stop)
 

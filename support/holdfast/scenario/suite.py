@@ -16,6 +16,7 @@ from holdfast.clusters.base import ClusterProvider
 from holdfast.faults.base import FaultRunner
 from holdfast.faults.stop import StopMonitor
 from holdfast.kube import ApiError, Cluster
+from holdfast.observer import presence
 from holdfast.observer.observer import Observer
 from holdfast.profiles import Profile
 
@@ -119,10 +120,9 @@ class Suite:
     leftover_notices: Sequence[str] = ()  # notices of the test data that earlier runs have left
 
     def check_lease(self) -> None:
-        """Raise Refusal if the run must stop: it has lost its Lease, or a stop condition in the profile was
-        violated.
-        """
+        """Raise Refusal if the run must stop: it was halted, has lost its Lease, or a stop condition has tripped."""
         self.stop.raise_if_stopped()
+        presence.require_not_halted()
         if self.faults.cached_value:
             self.faults.cached_value.check_lease()
 

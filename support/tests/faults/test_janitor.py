@@ -148,6 +148,15 @@ def test_the_probes_and_the_load_of_a_dead_run_are_ended_and_nobody_elses(world:
     assert any("stopped its probes in observer-1" in line for line in world.log)
 
 
+def test_the_load_of_a_dead_run_is_deleted_in_time_for_its_pods_to_stop_within_30_seconds(world: World) -> None:
+    world.let_pass(10)
+    world.alive = False
+    world.let_pass(20)
+    assert "load-a-1" in world.api.jobs
+    world.let_pass(6)
+    assert world.api.jobs == {"load-b-1": "b"}
+
+
 def test_a_failed_stop_request_to_an_observer_is_retried(world: World) -> None:
     world.api.add(RESUME, run="b")
     world.api.failure = "not reachable"

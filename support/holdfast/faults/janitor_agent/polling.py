@@ -9,12 +9,14 @@ import time
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import UTC, datetime
+from math import inf
 
 from .api import REQUEST_ERRORS, Api, Json, is_ready
 from .reverting import GIVE_UP_AFTER_S, Reverter, latest_first_key
 
 # A run is dead after this long without a Lease renewal. A live one on a busy host has taken 18 s.
 LEASE_TIMEOUT_S = 30.0
+LOAD_TIMEOUT_S = 24.0  # a load Job is deleted earlier, so that its pods have stopped by then
 _RECONNECT_S = 15.0  # after an outage of the API server, a live run gets this long to renew its Lease
 NODE_STATUS_DELAY_S = 20.0  # until Kubernetes marks a lost node NotReady: its grace period of 16 s, plus a margin
 OBSERVER_PORT = 8088
@@ -73,6 +75,9 @@ class Janitor:
         dead_runs = {
             run for run in known_runs if self._is_dead(run, lease_ages) and self._is_responsible_for(run, intents)
         }
+        silent_runs = {run for run in known_runs if lease_ages.get(f"run-{run}", inf) >= LOAD_TIMEOUT_S}
+        self._delete_jobs("load", {run for run in silent_runs if self._is_responsible_for(run, intents)})
+        self._delete_jobs("fault", dead_runs)
         # This comes after the reverts, which must not wait for an unresponsive observer.
         unreached = self._stop_probes(dead_runs)
         for name, lease_age in lease_ages.items():
@@ -120,17 +125,19 @@ class Janitor:
     def _is_dead(run: str, lease_ages: Mapping[str, float]) -> bool:
         return lease_ages.get(f"run-{run}", float("inf")) >= LEASE_TIMEOUT_S
 
+    def _delete_jobs(self, role: str, runs: set[str]) -> None:
+        if not runs:
+            return
+        for job in self.api.list(f"/apis/batch/v1/namespaces/{self.namespace}/jobs", f"holdfast.dev/role={role}")[0]:
+            if _run_of(job) in runs:
+                self._reverter.delete_job(job["metadata"]["name"])
+
     def _stop_probes(self, dead_runs: set[str]) -> set[str]:
-        """Stop the probes and Jobs of dead runs. Return the runs for which an observer could not be reached."""
+        """Stop the probes of dead runs. Return the runs for which an observer could not be reached."""
         unreached: set[str] = set()
         self._notified = {(run, pod) for run, pod in self._notified if run in dead_runs}
         if not dead_runs:
             return unreached
-        jobs = f"/apis/batch/v1/namespaces/{self.namespace}/jobs"
-        for role in ("load", "fault"):
-            for job in self.api.list(jobs, f"holdfast.dev/role={role}")[0]:
-                if _run_of(job) in dead_runs:
-                    self._reverter.delete_job(job["metadata"]["name"])
         for pod in self.api.list(self._collection_path("pods"), "holdfast.dev/role=observer")[0]:
             name = pod["metadata"]["name"]
             for run in sorted(dead_runs):

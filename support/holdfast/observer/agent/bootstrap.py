@@ -55,6 +55,7 @@ class Bootstrap(AuthenticatedServer):
         self._agent: AuthenticatedServer | None = None
         self._runs: AgentRuns | None = None
         self._import_error = ""
+        self._watchdog: asyncio.Task[None] | None = None
 
     def resume(self) -> None:
         """Load the code bundle from the volume, if it was uploaded before the container restarted."""
@@ -76,6 +77,7 @@ class Bootstrap(AuthenticatedServer):
                 return json_response(400, {"error": f"the code bundle was rejected ({type(error).__name__}: {error})"})
             return json_response(200, {"complete": bool(self._agent or self._import_error)})
         if self._agent:
+            self._watchdog = self._watchdog or self._start_watchdog()
             return await self._agent.handle_request(request, body)
         if request == "POST /stop":  # from the janitor, which has no bundle to upload; no probe has run here
             return json_response(200, {"stopped": 0, "left": []})
@@ -83,6 +85,10 @@ class Bootstrap(AuthenticatedServer):
             return json_response(CANNOT_LOAD, {"error": self._import_error})
         needs = {"digest": self._digest, "python": platform.python_version(), "machine": platform.machine()}
         return json_response(NEEDS_BUNDLE, {"error": "the observer has not received its code bundle yet", **needs})
+
+    def _start_watchdog(self) -> asyncio.Task[None]:
+        watchdog = import_module(f"{_AGENT_PACKAGE}.watchdog").Watchdog(self._runs, os.environ)
+        return asyncio.create_task(watchdog.run_forever())
 
     async def _receive_chunk(self, body: bytes) -> None:
         """Store one chunk of the uploaded bundle. After the last one, unpack the bundle and load the agent."""

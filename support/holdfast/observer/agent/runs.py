@@ -1,4 +1,4 @@
-"""Executes probe plans on a fixed schedule, and writes each attempt to a journal that outlives the client."""
+"""Executes probe plans on a fixed schedule, and writes each attempt to a journal."""
 
 from __future__ import annotations
 
@@ -29,6 +29,8 @@ _LONGEST_RUN_S = 1800.0  # a forgotten run must not load the system for a night
 _UNREAD_S = 900.0  # a prolonged run ends if nobody has read its journal for this long
 _LONGEST_PROLONGED_S = 24 * 3600.0
 RESTART_MESSAGE = "the observer was restarted"
+_PAUSED_MESSAGE = "the observer got no heartbeat from holdfast, and paused the traffic"
+ABANDONED_MESSAGE = "the observer got no heartbeat from holdfast, so it ended the traffic and removed the test data"
 _KEPT_RUNS_S = 6 * 3600.0  # seconds that the lines of an old run are kept
 _KEPT_BYTES = 200 * 2**20  # of old runs; the volume must also hold the new ones, of up to 100 MiB each
 _GRACE_S = 2.0  # seconds after the deadline of the last attempt until a run counts as ended
@@ -49,11 +51,13 @@ def now() -> float:
 
 
 class AgentRun:
-    """One plan in execution. Ends at its deadline or on `stop`, not when its client disconnects."""
+    """One plan in execution. It ends at its deadline or on `stop`, and sends nothing while it is paused."""
 
     def __init__(self, name: str, plan: Mapping[str, Any], journal: JournalFile) -> None:
         self.name = name
         self.running = True
+        self.heard_at = now()  # when holdfast last showed that it is alive
+        self._paused_at: float | None = None
         self._journal = journal
         self.private = PrivateFacts(str(plan.get("key", "")))
         self.clean_up_queries: Sequence[Mapping[str, Any]] = plan.get("left", ())  # queries that remove its test data
@@ -82,7 +86,7 @@ class AgentRun:
         self._backoff_mode = "always" if self._obeys_rate_limits else plan.get("spares", "never")
         self._backs_off = self._backoff_mode != "never"
         self._armed = self._braked = self._faulted = False
-        self._observer_error = ""  # such as a response that the observer could not read
+        self._early_end_reason = ""  # such as a response that the observer could not read
         self._attempts: set[asyncio.Task[bool]] = set()
 
     def mark(self, name: str) -> float:
@@ -150,8 +154,35 @@ class AgentRun:
         """Free the disk space of the journal up to this byte offset, of which holdfast has a copy."""
         self._journal.discard_before(before)
 
-    def stop(self) -> None:
-        """Start no more attempts. Those in flight finish normally."""
+    @property
+    def is_paused(self) -> bool:
+        """Whether the run sends nothing until the next heartbeat."""
+        return self._paused_at is not None
+
+    @property
+    def requests_per_s(self) -> float:
+        """The steady rate of all probes together."""
+        return 0.0 if self.is_paused else sum(self._rates().values())
+
+    def pause(self) -> None:
+        """Start no attempts until the next heartbeat."""
+        if self._paused_at is None:
+            self._paused_at = now()
+
+    def record_heartbeat(self) -> None:
+        """Record that holdfast is alive. This ends a pause, and journals it as a gap in the measurement."""
+        self.heard_at = now()
+        self._end_pause()
+
+    def _end_pause(self) -> None:
+        if self._paused_at is not None and self.running:
+            name = f"{self.name} paused {self._paused_at}"
+            self._journal.write("unobserved", name=name, start=self._paused_at, end=now(), reason=_PAUSED_MESSAGE)
+        self._paused_at = None
+
+    def stop(self, early_end_reason: str = "") -> None:
+        """Start no more attempts. Those in flight finish normally. A reason marks the measurement as incomplete."""
+        self._early_end_reason = self._early_end_reason or early_end_reason
         self._stop.set()
 
     def abandon(self, within: float) -> None:
@@ -191,7 +222,7 @@ class AgentRun:
                 reason = JOURNEY_LIMIT_MESSAGE
             else:
                 reason = "over"  # readers of the journal take this for a normal end
-            self._end(self._observer_error or reason)
+            self._end(self._early_end_reason or reason)
         finally:
             self._end("the probe run was aborted")
             asyncio.get_running_loop().call_later(_LONGEST_RUN_S, self.private.forget)  # in case holdfast has died
@@ -229,6 +260,9 @@ class AgentRun:
 
     async def _send_batch(self, name: str, size: int, planned: float) -> bool:
         """Send `size` concurrent attempts of the named probe, and return whether all succeeded."""
+        while self.is_paused:
+            if not await self._sleep_unless_stopped(now() + _IDLE_S):
+                return False
         probe = next(probe for probe in self._probes if probe.name == name)
         return all(await asyncio.gather(*(self._start_attempt(probe, planned, extra=False) for _ in range(size))))
 
@@ -271,6 +305,7 @@ class AgentRun:
     def _end(self, reason: str) -> None:
         """Write the final event with this reason to the journal, and close the run, unless it is already closed."""
         if self.running:
+            self._end_pause()
             self._journal.write("end", at=now(), reason=reason)
             self.abandon(0.0)
 
@@ -285,7 +320,7 @@ class AgentRun:
         """
         in_flight = set[asyncio.Task[bool]]()
         while await self._sleep_unless_stopped(planned):
-            if len(in_flight) + 1 <= max(1, self._connections / len(self._probes)):
+            if not self.is_paused and len(in_flight) + 1 <= max(1, self._connections / len(self._probes)):
                 in_flight.add(task := self._start_attempt(probe, planned, extra=False))
                 task.add_done_callback(in_flight.discard)
             planned += jittered_interval(self._planned_rates[probe.name] * self._pace.steady_factor, self._jitter)
@@ -301,7 +336,7 @@ class AgentRun:
             await asyncio.sleep(0)  # yield to the attempts, even if this loop is always behind schedule
             rate = (
                 self._planned_rates[probe.name] * self._pace.extra_factor
-                if len(self._attempts) <= self._pace.concurrency
+                if len(self._attempts) <= self._pace.concurrency and not self.is_paused
                 else 0
             )
             quiet = 0.0 if self._armed else planned - last  # only an outage is worth more attempts that hang
@@ -363,8 +398,7 @@ class AgentRun:
             return False
         self.private.add(probe.name, seq, result.private)
         if result.unreadable or self.private.is_full:
-            self._observer_error = result.error if result.unreadable else BUFFER_FULL_MESSAGE
-            self.stop()
+            self.stop(result.error if result.unreadable else BUFFER_FULL_MESSAGE)
         if result.outcome == "unsent":
             self._journal.write("unsent", **identity)
             self._brake.discard_attempt(probe.name, seq)
@@ -477,6 +511,13 @@ class AgentRuns:
         """Return the named run. Raises KeyError unless it was started since the agent's last restart."""
         return self._live[name]
 
+    def record_heartbeat(self, name: str) -> bool:
+        """Record that holdfast still wants the named run, and return whether that is running."""
+        run = self._live.get(name)
+        if run:
+            run.record_heartbeat()
+        return bool(run and run.running)
+
     def fetch_private_facts(self, query: Mapping[str, Any]) -> dict[str, Any]:
         """Return the next batch of a run's sensitive results, such as sessions. They do not survive a restart."""
         run = self._live.get(str(query["run"]))
@@ -516,9 +557,14 @@ class AgentRuns:
             run.abandon(_FLUSH_TIMEOUT_S)
 
     @property
+    def active(self) -> list[AgentRun]:
+        """The probe runs that have not ended."""
+        return [run for run in self._live.values() if run.running]
+
+    @property
     def running(self) -> int:
         """The number of active probe runs."""
-        return sum(run.running for run in self._live.values())
+        return len(self.active)
 
     def _journal_path(self, name: str) -> Path:
         """Return the path of the named run's event log. Raises ValueError if the name is invalid."""

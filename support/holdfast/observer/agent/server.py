@@ -25,6 +25,7 @@ class AgentServer(AuthenticatedServer):
     - POST /runs starts a probe run. POST /runs/{id}/mark, /pace, /brake, /keep-rate and /stop control it.
     - POST /runs/{id}/prolong, /budget and /discard let it last for hours with little test data and disk space.
     - GET /runs/{id}/lines reads its journal.
+    - POST /heartbeat keeps a probe run going, as does any request to /runs/{id}. GET /traffic lists the runs' rates.
     - POST /stop ends the probe runs of a holdfast run that has died, and removes their test data.
     """
 
@@ -71,6 +72,10 @@ class AgentServer(AuthenticatedServer):
             return dict(self._recent_responses).get(parts.query) or json_response(404, {"error": error})
         if (method, segments) == ("POST", ["runs"]):
             return json_response(201, {"id": self._runs.start(parse_json_object(body)).name, "now": now()})
+        if (method, segments) == ("POST", ["heartbeat"]):
+            return json_response(200, {"running": self._runs.record_heartbeat(str(parse_json_object(body)["run"]))})
+        if (method, segments) == ("GET", ["traffic"]):
+            return json_response(200, {run.name: run.requests_per_s for run in self._runs.active})
         if (method, segments) == ("POST", ["stop"]):
             return await self._stop_and_clean_up(str(parse_json_object(body)["of"]))
         if segments[0] == "runs" and len(segments) == 3:  # /runs/{id}/{action}
@@ -96,6 +101,7 @@ class AgentServer(AuthenticatedServer):
 
     def _handle_run_action(self, method: str, name: str, action: str, query: str, body: bytes) -> ApiResponse:
         """Handle a request to /runs/{name}/{action}."""
+        self._runs.record_heartbeat(name)
         if (method, action) == ("POST", "mark"):
             return json_response(200, {"at": self._runs.get(name).mark(str(parse_json_object(body)["name"]))})
         if (method, action) == ("POST", "pace"):

@@ -19,7 +19,7 @@ from math import ceil, inf
 from typing import Any
 
 from holdfast.base.waiting import SYSTEM_CLOCK
-from holdfast.observer.agent.runs import RESTART_MESSAGE
+from holdfast.observer.agent.runs import ABANDONED_MESSAGE, RESTART_MESSAGE
 from holdfast.observer.clock import ClockReading
 from holdfast.observer.joint_run import JournalEvent
 from holdfast.observer.plan import MAX_PROBE_RUN_S, Spec
@@ -52,7 +52,7 @@ class Relay:
         self._rates: dict[str, float] = {}  # what the slow start has found the target can take
         self._highest_rate = 0.0
         self._newest_sign_in: AttemptKey | None = None
-        self._is_marked = self._is_braked = False
+        self._is_marked = self._is_braked = self._was_abandoned = False
         self._stopped_at = inf
         self._gaps: dict[str, UnobservedPeriod] = {}
         self._lock, self._command_lock = threading.RLock(), threading.Lock()
@@ -128,8 +128,9 @@ class Relay:
 
     @property
     def has_outlived_its_data(self) -> bool:
-        """Whether so much time has passed that the first test data may expire before it is read back."""
-        return self._now() >= self._ends_at
+        """Whether test data may be gone before it is read back: it expires, or an unattended observer removes it."""
+        is_unattended = any(leg.is_lost and leg.gone_at == inf for leg in self._legs)
+        return self._now() >= self._ends_at or self._was_abandoned or is_unattended
 
     def has_results_until(self, moment: float) -> bool:
         """Return whether the journal has been copied up to this time on the runner's clock."""
@@ -268,6 +269,7 @@ class Relay:
             self._lose(leg, f"the observer on {leg.agent.node} was restarted")
             return
         leg.is_closed = True
+        self._was_abandoned |= end_reason == ABANDONED_MESSAGE
         if self._is_braked:
             self._finish(end_reason)
         elif end_reason != "over":
