@@ -179,11 +179,12 @@ def test_a_scenario_runs_the_deployment_as_a_step(release, workspace):
     assert release.pod_versions() == [ADDS_INDEX, ADDS_INDEX]
 
 
-def test_a_failed_upgrade_is_reported_apart_from_the_verdict(release, workspace):
+def test_a_failed_migration_fails_the_watch_although_no_request_has_failed(release, workspace):
     exit_code, requests = watch_upgrade(release, workspace, MIGRATION_FAILS)
     assert not errors_of(requests)
     assert (exit_code, workspace.command_outcome) == (ExitCode.COMMAND_FAILED, "failed")
-    assert workspace.verdicts == ["kept", "kept"]
+    assert workspace.verdicts == ["broken", "broken"]
+    assert "Job migrate failed" in workspace.output
     assert "UPGRADE FAILED" in workspace.output
 
 

@@ -15,7 +15,7 @@ from holdfast.base.explanation import Explanation
 from holdfast.base.terminal import activity, format_elapsed
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
 from holdfast.checks.watch.baseline import Baseline
-from holdfast.checks.watch.changes.recorder import QUIET_S, ChangeRecorder, record_changes
+from holdfast.checks.watch.changes.recorder import ChangeRecorder, record_changes
 from holdfast.checks.watch.endurance import keep_measuring
 from holdfast.checks.workloads import rollout
 from holdfast.faults.base import Fault, Injection, Marker, NothingToRevert
@@ -62,6 +62,16 @@ class ChangeResult:
     unsettled: Explanation | None = None
     rotated_credentials: Sequence[str] = ()  # each `<secret>/<key>` of holdfast's own that has a new value
     cluster_changed: bool = True  # whether anything changed in the cluster
+    failed_jobs: Sequence[str] = ()  # a sentence for each
+    partly_replaced: Sequence[str] = ()  # a sentence for each operator that may not have finished
+
+    @property
+    def job_failure(self) -> Explanation | None:
+        """The failure of the change's Jobs, or None if none has failed."""
+        if not self.failed_jobs:
+            return None
+        headline = f"The change is incomplete: {'; '.join(self.failed_jobs)}."
+        return Explanation(headline, remedies=["Read the Job's log, and fix or roll back the release."])
 
 
 @dataclass(frozen=True, slots=True)
@@ -117,8 +127,7 @@ def measure_change(world: World, change: WatchedChange, settle_timeout_s: float)
             with activity("waiting for the change to settle"):
                 busy_until, unsettled = _await_settlement(recorder, change, ended_at, settle_timeout_s)
             _mark_running_traffic(world, after)
-            for failed_job in recorder.settlement(since=ended_at).failed_jobs:
-                attach_caveat(f"The change may be incomplete: {failed_job}")
+            settlement = recorder.settlement(since=ended_at)
         finally:
             if transcript := change.transcript():
                 attach_text("Output of the command", transcript)
@@ -134,7 +143,13 @@ def measure_change(world: World, change: WatchedChange, settle_timeout_s: float)
         incident.ready_pods_before = ready_pods
         world.incident = incident
     result = ChangeResult(
-        number, busy_until - started_at, unsettled, rotated, cluster_changed=not log.no_change_notes()
+        number,
+        busy_until - started_at,
+        unsettled,
+        rotated,
+        cluster_changed=not log.no_change_notes(),
+        failed_jobs=settlement.failed_jobs,
+        partly_replaced=settlement.partly_replaced,
     )
     world.things.put(result)
     return result
@@ -178,7 +193,7 @@ def _await_settlement(
         headline = f"{reason}, so its full effect was not measured."
         attach_caveat(headline)
         return SYSTEM_CLOCK.now(), Explanation(headline, observations=state.pending, remedies=[remedy])
-    return SYSTEM_CLOCK.now() - QUIET_S, None
+    return SYSTEM_CLOCK.now() - state.quiet_s, None
 
 
 def assert_deployment_complete(world: World, limit: float) -> None:
@@ -186,6 +201,8 @@ def assert_deployment_complete(world: World, limit: float) -> None:
     result = world.things.find(ChangeResult)
     if result is None or world.things.find(rollout.Release) is not None:
         rollout.assert_rollout_complete(world, limit)
+    elif result.job_failure:
+        raise Broken(result.job_failure)
     elif result.seconds > limit:
         headline = f"The deployment was still under way after {result.seconds:.0f} s. The limit is {limit:g} s."
         raise Broken(Explanation(headline, observations=result.unsettled.observations if result.unsettled else ()))
@@ -193,3 +210,5 @@ def assert_deployment_complete(world: World, limit: float) -> None:
         raise Unknown(result.unsettled)
     elif not result.cluster_changed:
         raise Unknown("No change was seen in the cluster, so there is no deployment to judge.")
+    elif result.partly_replaced:
+        raise Unknown(Explanation("An operator may not have finished.", observations=result.partly_replaced))

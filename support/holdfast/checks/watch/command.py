@@ -1,10 +1,16 @@
-"""Runs a team's own command, without a shell. Nothing here ends it: it outlives even a holdfast that is killed."""
+"""Runs a team's own command, without a shell.
+
+Nothing here ends it, because half a deployment is worse than a whole one. If holdfast is killed meanwhile,
+`holdfast status` names the command.
+"""
 
 from __future__ import annotations
 
 import contextlib
+import json
 import os
 import shutil
+import socket
 import subprocess
 import threading
 from collections.abc import Callable, Iterable, Mapping, Sequence
@@ -12,10 +18,14 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 from holdfast.base.errors import ExitCode, Refusal
+from holdfast.base.files import write_atomically
 from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.checks.watch.masking import CommandMasker
 from holdfast.checks.watch.output import CommandOutput, Show
+from holdfast.clusters.choice import ClusterChoice
 from holdfast.failover.external.command import program_name
+from holdfast.kube.kubeconfig import read
+from holdfast.observer import presence
 from holdfast.report.commands import CommandRecord
 
 _GROUP_SIGNAL_S = 0.5  # `timeout` signals holdfast first, and its process group a moment later
@@ -30,6 +40,24 @@ class CommandSpec:
     folder: Path
     environment: Mapping[str, str] = field(repr=False)
     inherits_input: bool = False  # standard input, the terminal, and open files such as those of `<(...)`
+
+    def aimed_at(self, cluster: ClusterChoice, folder: Path) -> CommandSpec:
+        """Return the command with the kubeconfig and context of the cluster that holdfast measures.
+
+        No variable selects a context for all tools. So a file in `folder` that holds only `current-context` may come
+        first in KUBECONFIG.
+        """
+        files = list(cluster.files)
+        if not files:  # a pod's service account
+            return self
+        if read(files).current != cluster.context:
+            selection = {"apiVersion": "v1", "kind": "Config", "current-context": cluster.context}
+            files.insert(0, write_atomically(folder.absolute() / "current-context.yaml", json.dumps(selection)))
+        environment = {**self.environment, "KUBECONFIG": os.pathsep.join(map(str, files))}
+        environment.pop("HELM_KUBECONTEXT", None)  # it would override the current context
+        if "HOLDFAST_KUBECONFIG" in environment or "HOLDFAST_CONTEXT" in environment:  # for `holdfast kubectl`
+            environment |= {name: cluster.variables[name] for name in ("HOLDFAST_KUBECONFIG", "HOLDFAST_CONTEXT")}
+        return replace(self, environment=environment)
 
     def why_not_runnable(self) -> str:
         """Return a sentence if the program is missing or not executable, and otherwise an empty string."""
@@ -116,10 +144,12 @@ class TeamCommand:
 
     def _await_exit(self, process: subprocess.Popen[bytes], output: CommandOutput) -> None:
         started_at = SYSTEM_CLOCK.now()
+        presence.name_command(f'the command "{self.spec.name}" (process {process.pid} on {socket.gethostname()})')
         exit_code = process.wait()
         seconds = round(SYSTEM_CLOCK.now() - started_at, 2)
         self._update(CommandRecord(self.spec.name, "failed" if exit_code else "succeeded", (), exit_code, seconds))
         output.close()
+        presence.name_command("")
         self.ended.set()
 
     def _update(self, record: CommandRecord) -> None:

@@ -20,6 +20,7 @@ from holdfast.checks.watch.command import CommandSpec, TeamCommand
 from holdfast.checks.watch.judging import find_long_pause
 from holdfast.checks.watch.masking import CommandMasker, secrets_in_arguments
 from holdfast.checks.watch.output import Show
+from holdfast.clusters.choice import choose_cluster
 from holdfast.faults.intents import ByItself
 from holdfast.faults.means import Means
 from holdfast.observer.run import ObserverError
@@ -65,6 +66,7 @@ def run_command(world: World, name: str, scenario_id: str, show: Show) -> None:
     mask_secrets(*secrets_in_arguments(spec.arguments))
     file = _record_file_for(world, spec, scenario_id)
     _claim(world, file, name)
+    spec = spec.aimed_at(choose_cluster(), results_dir())
     command = TeamCommand(spec, file, lambda: read_secrets(world.suite.cluster, profile.namespaces).values())
     with _reporting_if_not_run(command, file), contextlib.ExitStack() as signal_handlers:
         _prepare(world, spec)
@@ -73,7 +75,7 @@ def run_command(world: World, name: str, scenario_id: str, show: Show) -> None:
     if change.was_signalled:
         interrupts.raise_keyboard_interrupt(signal.SIGINT, None)
     injector(world).has_injected = True  # so that later steps have something to judge
-    if doubt := result.unsettled or _find_pause_in_traffic(world):
+    if doubt := result.job_failure or result.unsettled or _find_pause_in_traffic(world):
         world.contradiction = doubt  # the Then steps can still fail, but the scenario cannot pass
 
 

@@ -77,8 +77,11 @@ def assert_downtime(world: World, limit: float | None) -> None:
     outages = [_with_limit(outage, limit) for outage in unreported_outages(traffic)]
     if not outages:
         raise Unknown("No request was recorded during the change.")
+    others = statistics.without_self_inflicted
+    is_own_doing = others is not None and not others.failed
     for outage in outages:
-        outage.attach()
+        is_excused = is_own_doing and verdict_of_bounds(outage) == "broken"
+        (replace(outage, promised=None) if is_excused else outage).attach()
     traffic.step_results.conclusions.append(lambda: {probe: [(-inf, inf)] for probe in traffic.judged_probes})
     if limit is None:
         return
@@ -91,9 +94,8 @@ def assert_downtime(world: World, limit: float | None) -> None:
     for outage in outages:
         if verdict_of_bounds(outage) != "broken":
             continue
-        others = statistics.without_self_inflicted
-        if others and not others.failed:
-            raise Unknown(describe_own_failures(statistics.failed))
+        if is_own_doing:
+            raise Unknown(f"{explain(outage).headline} But {describe_own_failures(statistics.failed)}.")
         if outage.failed == 0 and outage.least - sample.longest_pause(traffic) <= limit:
             raise Unknown(explain(outage).with_note("Note", "The observer itself was held up, which may explain it."))
         with _unless_locked_out(world):
@@ -168,9 +170,28 @@ def assert_latency(world: World, limit: float) -> None:
 
 
 def require_settled(world: World) -> None:
-    """Raise Unknown if the measurement ended before the change had settled."""
-    if unsettled := world.things.get(ChangeResult).unsettled:
-        raise Unknown(unsettled)
+    """Raise Broken if a Job of the change has failed, and Unknown if the measurement ended before it had settled."""
+    result = world.things.get(ChangeResult)
+    if result.job_failure:
+        raise Broken(result.job_failure)
+    if result.unsettled:
+        raise Unknown(result.unsettled)
+
+
+def require_end_seen(world: World) -> None:
+    """Raise Unknown if the command's change may have happened in another cluster, or after the measurement."""
+    result = world.things.get(ChangeResult)
+    if not result.cluster_changed:
+        headline = "No change was seen in the cluster, so the release may have gone elsewhere or not begun yet."
+        remedy = (
+            "If the command is not meant to change a pod, or takes effect later, say how long to measure: "
+            "`holdfast watch --for 30s -- COMMAND`."
+        )
+        raise Unknown(Explanation(headline, remedies=[remedy]))
+    if result.partly_replaced:
+        headline = "An operator may not have finished when the measurement ended."
+        remedy = "Say how long to measure: `holdfast watch --for 10m -- COMMAND`."
+        raise Unknown(Explanation(headline, observations=result.partly_replaced, remedies=[remedy]))
 
 
 def _require_evidence(world: World, statistics: served.RequestStatistics, tolerated_gap_s: float) -> None:

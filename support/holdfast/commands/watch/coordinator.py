@@ -38,10 +38,11 @@ class WatchSettings:
     title: str
     limits: Mapping[str, WatchLimits]  # by profile
     secrets: set[str] = field(repr=False)
+    has_period: bool = False  # whether the user has said how long the change takes
 
 
 class Coordinator:
-    """Runs `command` once, when all scenarios are ready. Without a command, it lets them measure for `seconds`."""
+    """Runs `command` once, when all scenarios are ready. It lets them measure for at least `seconds`."""
 
     def __init__(
         self,
@@ -63,9 +64,9 @@ class Coordinator:
         self._measured = threading.Barrier(scenario_count)
         if command:
             title = f'the command "{command.spec.name}"'
-            self._settings = WatchSettings(title, limits, secrets_in_arguments(command.spec.arguments))
+            self._settings = WatchSettings(title, limits, secrets_in_arguments(command.spec.arguments), seconds > 0)
         else:
-            self._settings = WatchSettings("the watched period", limits, set())
+            self._settings = WatchSettings("the watched period", limits, set(), has_period=True)
 
     @contextlib.contextmanager
     def serving(self) -> Iterator[str]:
@@ -157,8 +158,8 @@ class Coordinator:
             self._period = Deadline(self._seconds)
 
     def _has_ended(self) -> bool:
-        if self.command:
-            return self.command.ended.is_set()
+        if self.command and not self.command.ended.is_set():
+            return False
         return self.was_interrupted or (self._period is not None and self._period.over)
 
     def _transcript(self) -> str:
@@ -167,9 +168,10 @@ class Coordinator:
 
 
 class CoordinatedChange:
-    """The change of a watch, as one scenario sees it."""
+    """The change of a watch, as one scenario sees it. `require_not_stopped` raises Refusal if the run must stop."""
 
-    def __init__(self, address: str) -> None:
+    def __init__(self, address: str, require_not_stopped: Callable[[], None]) -> None:
+        self._require_not_stopped = require_not_stopped
         self._connection = Client(address)
         self.settings: WatchSettings = self._ask("settings")
         self.title = self.settings.title
@@ -184,15 +186,18 @@ class CoordinatedChange:
 
     def begin(self) -> None:
         """Wait until every scenario has marked the start and the change has begun. Raise Refusal if it will not."""
+        self._require_not_stopped()
         self._await_all_scenarios("marked")
 
     def await_end(self) -> None:
-        """Wait until the command has exited, or the watched period is over."""
+        """Wait until the command has exited and the watched period is over. Raise Refusal if the run is stopped."""
         while not self._ask("has ended"):
+            self._require_not_stopped()
             SYSTEM_CLOCK.sleep(_POLL_INTERVAL_S)
 
     def is_interrupted(self) -> bool:
-        """Return whether the caller has received a signal."""
+        """Return whether the caller has received a signal. Raise Refusal if the run is stopped."""
+        self._require_not_stopped()
         return bool(self._ask("was interrupted"))
 
     def transcript(self) -> str:

@@ -87,12 +87,10 @@ def _why_no_writes(profile: Profile, name: str) -> str:
 
 
 def describe_omissions(profile: Profile) -> Iterator[str]:
-    """Yield a sentence for each thing in the profile that a watch does not use."""
+    """Yield a sentence for each store in the profile that a watch does not measure."""
     for name in _stores_under_test(profile):
         if reason := _why_no_writes(profile, name):
             yield f'The store "{name}" is not measured: {reason}.'
-    if profile.stop_when:
-        yield "A watch does not read `stop_when`: it has no fault to revert, and never stops your change."
 
 
 def feature_text(traffic: WatchedTraffic, limits: WatchLimits) -> str:

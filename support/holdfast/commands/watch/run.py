@@ -19,6 +19,8 @@ from holdfast.commands.test import run
 from holdfast.commands.watch import plan
 from holdfast.commands.watch.coordinator import ADDRESS_VARIABLE, Coordinator
 from holdfast.failover.external.command import program_name
+from holdfast.kube import Cluster
+from holdfast.observer import presence
 from holdfast.profiles import Profile, load_profile, profile_names
 from holdfast.profiles.watch import WatchLimits, parse_duration
 from holdfast.report import folders, run_record
@@ -28,7 +30,7 @@ from holdfast.report.stored_secrets import read_secrets
 from holdfast.report.watch_figures import read_change_summary, watch_figures
 from holdfast.runner.conclusion import read_run_verdict
 
-_USAGE = "Use one of `-- COMMAND`, `--command NAME` and `--for 20m`."
+_USAGE = "Use `-- COMMAND` or `--command NAME`, or `--for 20m` with or without one of them."
 _POLL_INTERVAL_S = 0.25
 
 
@@ -101,8 +103,9 @@ class Watch:
     def _plan(self) -> dict[str, plan.WatchedTraffic]:
         """Read the profiles, and return the traffic to measure. Raise Refusal for a mistake."""
         request = self._request
-        if sum(map(bool, (request.arguments, request.command_name, request.period))) != 1:
-            raise Refusal("A watch needs either a command or a period.", _USAGE, ExitCode.USAGE)
+        command_count = bool(request.arguments) + bool(request.command_name)
+        if command_count > 1 or not (command_count or request.period):
+            raise Refusal("A watch needs one command or a period.", _USAGE, ExitCode.USAGE)
         if request.in_cluster:
             problem = "A watch cannot run as a Job, which has neither your programs nor your files."
             raise Refusal(problem, "Leave out --in-cluster: the traffic comes from the cluster anyway.", ExitCode.USAGE)
@@ -133,9 +136,11 @@ class Watch:
         run_dir = Path(environment[folders.RUN_DIR_VARIABLE])
         folders.watch_marker_file(run_dir).touch()
         self._results = run_dir / "results"
+        cluster = choice.choose_cluster().connect()
         if self._spec:
             file = record_file(self._results, "watch")
-            self._command = TeamCommand(self._spec, file, self._secret_reader())
+            spec = self._spec.aimed_at(choice.choose_cluster(), run_dir)
+            self._command = TeamCommand(spec, file, self._secret_reader(cluster))
             self._command.record.save(file)
         seconds = parse_duration(self._request.period or "0s")
         scenario_count = len(plan.plan_traffic(self._profiles))
@@ -143,12 +148,15 @@ class Watch:
         with coordinator.serving() as address, HEARTBEAT.muted():
             # A console that redraws itself would erase the command's output and prompts.
             behave = run.start_behave(arguments, {**environment, ADDRESS_VARIABLE: address, "TERM": "dumb"})
-            code = await_scenarios(behave, coordinator, self._say)
+            # This process outlasts the scenarios if the command does, so it has a heartbeat of its own.
+            presence.begin(cluster, environment["HOLDFAST_RUN"], (), is_watch=True)
+            try:
+                code = await_scenarios(behave, coordinator, self._say)
+            finally:
+                presence.end()
         return exit_code(code, self.record, interrupted=coordinator.was_interrupted)
 
-    def _secret_reader(self) -> Callable[[], Iterator[str]]:
-        cluster = choice.choose_cluster().connect()
-
+    def _secret_reader(self, cluster: Cluster) -> Callable[[], Iterator[str]]:
         def read() -> Iterator[str]:
             for profile in self._profiles.values():
                 yield from read_secrets(cluster, profile.namespaces).values()

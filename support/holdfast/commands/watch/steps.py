@@ -8,7 +8,7 @@ from typing import Any
 
 from holdfast.base.terminal import activity
 from holdfast.checks.watch import judging
-from holdfast.checks.watch.change import measure_change
+from holdfast.checks.watch.change import TeamChange, measure_change
 from holdfast.commands.watch import plan
 from holdfast.commands.watch.coordinator import ADDRESS_VARIABLE, CoordinatedChange
 from holdfast.failover.base_store import begin_writing, find_any_store
@@ -23,7 +23,7 @@ from holdfast.scenario.world import BehaveContext, World
 
 
 def _join_watch(world: World) -> None:
-    change = CoordinatedChange(os.environ[ADDRESS_VARIABLE])
+    change = CoordinatedChange(os.environ[ADDRESS_VARIABLE], world.suite.check_lease)
     world.register("leave the watch", change.close)
     world.things.put(change)
     mask_secrets(*change.settings.secrets)
@@ -68,6 +68,7 @@ def change_is_made(context: Any) -> None:
     with activity("warming up"):
         guard_of(world).warm_up()
         change.await_other_traffic()
+    world.suite.stop.check_before_fault(TeamChange(change.title))
     measure_change(world, change, parse_duration(limits.settle_timeout))
     if change.is_interrupted():
         world.traffic.stop_all()
@@ -106,6 +107,8 @@ def latency_is_limited(context: BehaveContext, limit: str) -> None:
 
 @then("the change has settled within {limit}")
 def change_has_settled(context: BehaveContext, limit: str) -> None:
-    """The rollouts and Jobs of the change were over when the measurement ended."""
+    """The rollouts and Jobs of the change were seen, and were over when the measurement ended. No Job has failed."""
     del limit  # the When step has applied it
     judging.require_settled(context.world)
+    if not context.world.things.get(CoordinatedChange).settings.has_period:
+        judging.require_end_seen(context.world)

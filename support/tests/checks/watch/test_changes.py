@@ -337,3 +337,61 @@ def test_a_deleted_pod_that_has_exited_counts_as_gone():
     assert not recording.after(1).is_settled
     assert recording.after(5).is_settled
     assert recording.log.summary() == ["Deployment web: 1 pod gone"]
+
+
+def managed(body, kind, name):
+    body["metadata"]["ownerReferences"] = [{"kind": kind, "name": name, "controller": True}]
+    return body
+
+
+def test_an_operators_pause_is_not_the_end_while_pods_of_the_old_version_are_left():
+    recording = Recording(pod("pg-1", "Cluster/pg", "pg:16"), pod("pg-2", "Cluster/pg", "pg:16"))
+    settlement = recording.after(200, pod("pg-1", "Cluster/pg", "pg:17", uid="new-1"))
+    assert settlement.pending == ("Cluster pg: 1 pod of the old version left",)
+
+    settlement = recording.after(9, pod("pg-2", "Cluster/pg", "pg:17", uid="new-2"))
+    assert (settlement.is_settled, settlement.partly_replaced) == (True, ())
+
+
+def test_an_operator_that_restarts_only_some_pods_gets_a_minute_and_is_then_named():
+    recording = Recording(pod("pg-1", "Cluster/pg"), pod("pg-2", "Cluster/pg"))
+    assert not recording.after(50, pod("pg-1", "Cluster/pg", uid="new-1")).is_settled
+
+    settlement = recording.after(20)
+    assert (settlement.is_settled, settlement.partly_replaced) == (True, ("Cluster pg: 1 of 2 pods replaced",))
+
+
+def test_an_operators_stateful_set_is_awaited_although_its_strategy_is_on_delete():
+    def database(image, updated):
+        spec = {"updateStrategy": {"type": "OnDelete"}}
+        return managed(workload("StatefulSet", "db", image, spec=spec, updatedReplicas=updated), "postgresql", "db")
+
+    recording = Recording(database("pg:16", 3))
+    assert recording.after(90, database("pg:17", 1)).pending == (
+        "StatefulSet db: 1 of 3 pods updated by postgresql db",
+    )
+    assert recording.after(9, database("pg:17", 3)).is_settled
+
+
+def test_an_idle_operator_and_a_worker_without_replicas_do_not_delay_a_release():
+    def worker(image):
+        return workload(name="worker", image=image, spec={"replicas": 0}, replicas=0, updatedReplicas=0)
+
+    recording = Recording(worker("shop:1"), pod("pg-1", "Cluster/pg"), pod("pg-2", "Cluster/pg"))
+    settlement = recording.after(9, workload(image="shop:2"), worker("shop:2"))
+    assert (settlement.is_settled, settlement.partly_replaced) == (True, ())
+
+
+def test_a_release_under_flagger_has_not_settled_until_the_primary_has_new_pods():
+    def template(image):
+        return workload(image=image, spec={"replicas": 0}, replicas=0, updatedReplicas=0)
+
+    def primary(image):
+        return managed(workload(name="web-primary", image=image), "Canary", "web")
+
+    recording = Recording(template("shop:1"), primary("shop:1"), pod("old", "ReplicaSet/web-primary-abc"))
+    pending = recording.after(200, template("shop:2")).pending
+    assert pending == ("Deployment web: Canary web has not released its new version yet",)
+
+    promoted = primary("shop:2"), pod("new", "ReplicaSet/web-primary-abc", "shop:2")
+    assert recording.after(9, *promoted, gone=["old"]).is_settled

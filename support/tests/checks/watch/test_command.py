@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import os
 import pty
 import signal
@@ -11,13 +12,17 @@ import time
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
+from unittest.mock import MagicMock
 
 import pytest
 
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.checks.watch.command import CommandSpec, TeamCommand
 from holdfast.checks.watch.output import KEPT_CHARACTERS
+from holdfast.clusters.choice import ClusterChoice
 from holdfast.commands.watch.coordinator import CoordinatedChange, Coordinator
+from holdfast.kube.kubeconfig import read
+from holdfast.observer import presence
 from holdfast.report.commands import read_commands, record_file
 from support.tests.patience import HUNG_S
 
@@ -147,6 +152,10 @@ def test_a_value_that_the_command_asks_github_to_mask_reaches_only_the_runner(tm
     assert "tiger" not in command.transcript()
 
 
+def join(address: str, require_not_stopped: Callable[[], None] = lambda: None) -> CoordinatedChange:
+    return CoordinatedChange(address, require_not_stopped)
+
+
 def take_part(change: CoordinatedChange) -> str:
     try:
         change.await_other_traffic()
@@ -160,7 +169,7 @@ def take_part(change: CoordinatedChange) -> str:
 def test_several_scenarios_share_one_execution(tmp_path: Path) -> None:
     coordinator = Coordinator(shell(tmp_path, "echo ran | tee -a log"), 0, {}, 3, print)
     with coordinator.serving() as address, ThreadPoolExecutor(3) as pool:
-        transcripts = list(pool.map(take_part, [CoordinatedChange(address) for _ in range(3)]))
+        transcripts = list(pool.map(take_part, [join(address) for _ in range(3)]))
 
     assert (tmp_path / "log").read_text() == "ran\n"
     assert all("\nran\n" in transcript for transcript in transcripts)
@@ -174,9 +183,60 @@ def test_the_command_is_not_run_after_an_obstacle(tmp_path: Path, obstacle: str)
         if obstacle == "a signal":
             assert not coordinator.interrupt(signal.SIGINT)
         else:
-            CoordinatedChange(address).close()
+            join(address).close()
         with pytest.raises(Refusal) as refusal:
-            take_part(CoordinatedChange(address))
+            take_part(join(address))
 
     assert refusal.value.exit_code == ExitCode.COMMAND_NOT_RUN
     assert command.record.outcome == "not run"
+
+
+def test_a_stopped_watch_ends_its_measurement_and_leaves_the_command_running(tmp_path: Path) -> None:
+    command = shell(tmp_path, "until [ -e go ]; do sleep 0.02; done")
+    halt = MagicMock(side_effect=[None, Refusal("Halted.", "", ExitCode.INTERRUPTED)])
+    with Coordinator(command, 0, {}, 1, print).serving() as address, pytest.raises(Refusal, match="Halted"):
+        take_part(join(address, halt))
+
+    assert command.is_running
+    (tmp_path / "go").touch()
+    wait_for(command.ended.is_set)
+
+
+def test_a_period_outlasts_a_short_command(tmp_path: Path) -> None:
+    with Coordinator(shell(tmp_path, "true"), 1.5, {}, 1, print).serving() as address:
+        change, began = join(address), time.monotonic()
+        take_part(change)
+
+    assert time.monotonic() - began >= 1.5
+    assert change.settings.has_period
+
+
+def test_a_command_is_on_record_in_the_cluster_while_it_runs(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    named: list[str] = []
+    monkeypatch.setattr(presence, "name_command", named.append)
+    command = shell(tmp_path, "echo $$ > pid")
+    command.start(print, print)
+    wait_for(command.ended.is_set)
+
+    assert f"process {(tmp_path / 'pid').read_text().strip()} on " in named[0]
+    assert named[1:] == [""]
+
+
+@pytest.mark.parametrize("context", ["production", "staging"])
+def test_the_command_gets_the_watched_kubeconfig_and_context(tmp_path: Path, context: str) -> None:
+    names = ("production", "staging")
+    contents = {
+        "current-context": "production",
+        "contexts": [{"name": name, "context": {"cluster": name}} for name in names],
+        "clusters": [{"name": name, "cluster": {"server": f"https://{name}.test"}} for name in names],
+    }
+    (kubeconfig := tmp_path / "kubeconfig").write_text(json.dumps(contents))
+    environment = {"KUBECONFIG": "elsewhere", "HELM_KUBECONTEXT": "elsewhere", "TAG": "2"}
+    watched = ClusterChoice({}, [kubeconfig], context, "", MagicMock(), "")
+
+    given = CommandSpec("helm", ["helm"], tmp_path, environment).aimed_at(watched, tmp_path).environment
+
+    merged = read([Path(file) for file in given["KUBECONFIG"].split(os.pathsep)])
+    assert merged.resolve_context("").cluster["server"] == f"https://{context}.test"
+    assert given.keys() == {"KUBECONFIG", "TAG"}
+    assert json.loads(kubeconfig.read_text()) == contents

@@ -86,7 +86,7 @@ def test_a_flag_overrides_the_profile_and_a_dry_run_runs_nothing(
 
 
 @pytest.mark.parametrize(
-    "line", ["--command nope", "--for 1m -- touch x", "--in-cluster -- touch x", "-- ./missing", "-- touch x"]
+    "line", ["--command nope", "--command deploy -- touch x", "--in-cluster -- touch x", "-- ./missing", "-- touch x"]
 )
 def test_the_last_line_of_a_refusal_says_that_the_command_was_not_run(
     workspace: Path, capsys: pytest.CaptureFixture[str], line: str
@@ -165,3 +165,8 @@ def test_a_variable_that_nothing_would_expand_is_rejected() -> None:
     assert profile(commands={"deploy": ["bash", "-ec", "helm upgrade --set tag=${TAG}"]})
     with pytest.raises(ValueError, match="would be passed on as it is"):
         profile(commands={"deploy": ["helm", "upgrade", "--set", "password=${PASSWORD}"]})
+
+
+def test_a_command_may_have_a_period(workspace: Path) -> None:
+    assert cli.main(["watch", "--dry-run", "--for", "1m", "--command", "deploy"]) == ExitCode.OK
+    assert not (workspace / "deployed").exists()

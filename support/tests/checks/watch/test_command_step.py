@@ -35,6 +35,7 @@ def _without_a_cluster(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
         return ChangeResult(1, 0.0)
 
     monkeypatch.setattr(command_step, "measure_change", measure)
+    monkeypatch.setattr(command_step, "choose_cluster", lambda: MagicMock(files=[]))
     monkeypatch.setattr(command_step, "injector", MagicMock())
     monkeypatch.setattr(command_step, "workspace_dir", lambda: tmp_path)
     monkeypatch.setattr(command_step, "results_dir", lambda: tmp_path)
@@ -112,3 +113,11 @@ def test_a_command_that_leaves_only_rate_limited_requests_cannot_pass(monkeypatc
     world.traffic = MagicMock(**{"running_probes.stopped": False, "run.read.return_value": journal})
     deploy(world)
     assert bool(world.contradiction) is bool(throttled)
+
+
+def test_a_scenario_whose_command_leaves_a_failed_job_cannot_pass(monkeypatch: pytest.MonkeyPatch) -> None:
+    result = ChangeResult(1, 0.0, failed_jobs=["Job migrate failed (BackoffLimitExceeded)"])
+    monkeypatch.setattr(command_step, "measure_change", lambda *_: result)
+    world = world_with("true")
+    deploy(world)
+    assert "Job migrate failed" in world.contradiction.headline

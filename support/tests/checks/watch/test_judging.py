@@ -165,3 +165,20 @@ def test_an_inconclusive_read_back_is_not_shown_as_unchecked(tmp_path: Path, mon
 
     assert verdict(judging.assert_no_lost_writes, world) == "inconclusive"
     assert shown_for_writes() == "inconclusive"
+
+
+@pytest.mark.parametrize(
+    ("result", "settled", "end_seen"),
+    [
+        ({}, "kept", "kept"),
+        ({"failed_jobs": ["Job migrate failed (BackoffLimitExceeded)"]}, "broken", "kept"),
+        ({"cluster_changed": False}, "kept", "inconclusive"),
+        ({"partly_replaced": ["Cluster pg: 1 of 3 pods replaced"]}, "kept", "inconclusive"),
+    ],
+)
+def test_a_failed_unseen_or_unfinished_change_is_no_pass(result: dict[str, Any], settled: str, end_seen: str) -> None:
+    world = watched(**result)
+
+    assert verdict(judging.require_settled, world) == settled
+    assert verdict(judging.require_end_seen, world) == end_seen
+    assert (verdict(assert_deployment_complete, world, 60) == "kept") is not bool(result)

@@ -23,6 +23,7 @@ from holdfast.checks.watch.changes.states import Owner, PodState, WorkloadState
 
 _FORGET_AFTER_S = 120.0  # how long a deleted workload is remembered; longer than any quiet period
 _EDITS = (ChangeKind.WORKLOAD_CREATED, ChangeKind.WORKLOAD_UPDATED, ChangeKind.WORKLOAD_DELETED, ChangeKind.JOB_STARTED)
+_BUILT_IN = ("Deployment", "StatefulSet", "DaemonSet", "ReplicaSet", "ReplicationController", "Job", "Pod", "Node")
 _FLAPPING = (ChangeKind.POD_READY, ChangeKind.POD_NOT_READY, ChangeKind.POD_RESTARTED)
 
 
@@ -44,6 +45,7 @@ class _Tracked:
     pods: Mapping[str, PodState] = field(default_factory=dict)  # by uid
     pod_images: Mapping[str, str] = field(default_factory=dict)
     workload_before: WorkloadState | None = None
+    pods_before: Mapping[str, PodState] = field(default_factory=dict)  # those meant to serve, by uid
     broken_before: int = 0
     terminating_before: Collection[str] = ()  # uids
     first_edited_after: float = inf  # the time of the last poll that did not show the edit
@@ -52,6 +54,31 @@ class _Tracked:
     @property
     def was_edited(self) -> bool:
         return self.first_edited_after < inf
+
+    @property
+    def operator(self) -> Owner | None:
+        """The custom resource whose controller manages these pods, such as a Canary or a Rollout."""
+        if self.owner.kind not in _BUILT_IN:
+            return self.owner
+        return self.last_known.controller if self.last_known and self.owner.kind != "Job" else None
+
+    @property
+    def old_pods(self) -> list[PodState]:
+        """The pods from before the command that are still meant to serve."""
+        return [pod for uid, pod in self.pods.items() if uid in self.pods_before and pod.should_be_ready]
+
+    def why_operator_is_unfinished(self) -> str:
+        """Return which pods an operator evidently has yet to replace, or an empty string."""
+        if self.workload:  # under the strategy OnDelete, its own progress does not show that
+            if self.was_edited and self.workload.updated < self.workload.desired:
+                return f"{self.workload.updated} of {counted(self.workload.desired, 'pod')} updated by {self.operator}"
+            return ""
+        old_revisions = {pod.revision for pod in self.pods_before.values()}
+        serving = [pod for pod in self.pods.values() if pod.should_be_ready]
+        outdated = sum(pod.revision in old_revisions for pod in serving)
+        if 0 < outdated < len(serving):
+            return f"{counted(outdated, 'pod')} of the old version left"
+        return ""
 
     def update(self, workload: WorkloadState | None, pods: Mapping[str, PodState]) -> list[Change]:
         """Store the latest state, and return how it differs from the previous one."""
@@ -74,6 +101,7 @@ class _Tracked:
         self.broken_before = max(broken_pods, self.workload.unavailable if self.workload else 0)
         self.terminating_before = {uid for uid, pod in self.pods.items() if pod.is_terminating}
         self.workload_before = self.workload
+        self.pods_before = {uid: pod for uid, pod in self.pods.items() if pod.should_be_ready}
 
     def unfinished(self) -> Unfinished | None:
         """Return what is still under way, or None if nothing is."""
@@ -94,6 +122,8 @@ class _Tracked:
         for uid, pod in self.pods.items():
             if pod.is_terminating and uid not in self.terminating_before:
                 return Unfinished(self.owner, f"pod {pod.name} is still terminating")
+        if self.operator and (reason := self.why_operator_is_unfinished()):
+            return Unfinished(self.owner, reason)
         return None
 
 
@@ -160,8 +190,33 @@ class NamespaceTracker:
     def unfinished(self, edited_until: float) -> Iterator[Unfinished]:
         """Yield the unfinished work of the related workloads and Jobs."""
         for owner, tracked in self._tracked.items():
-            if self.is_related(owner, edited_until) and (unfinished := tracked.unfinished()):
+            if not self.is_related(owner, edited_until):
+                continue
+            if unfinished := tracked.unfinished() or self._unreleased_template(tracked):
                 yield unfinished
+
+    def _unreleased_template(self, template: _Tracked) -> Unfinished | None:
+        """Find an edit that an operator has yet to release, as Flagger does with a Deployment that has no replicas."""
+        before = template.workload_before
+        if not (template.was_edited and template.workload and before) or before.desired or template.owner.kind == "Job":
+            return None
+        for tracked in self._tracked.values():
+            # Flagger names its copy after the template. A Rollout with a `workloadRef` may have any name.
+            is_copy = tracked.owner.name == f"{template.owner.name}-primary" or tracked.owner.kind == "Rollout"
+            if is_copy and tracked.operator and any(_runs_images(pod, before) for pod in tracked.old_pods):
+                return Unfinished(template.owner, f"{tracked.operator} has not released its new version yet")
+        return None
+
+    def partly_replaced(self, edited_until: float) -> Iterator[Unfinished]:
+        """Yield the related operators that have replaced some of their pods, and may yet replace the others."""
+        counts: dict[Owner, tuple[int, int]] = {}
+        for owner, tracked in self._tracked.items():
+            if (operator := tracked.operator) and self.is_related(owner, edited_until):
+                before, left = counts.get(operator, (0, 0))
+                counts[operator] = (before + len(tracked.pods_before), left + len(tracked.old_pods))
+        for operator, (before, left) in counts.items():
+            if 0 < left < before:
+                yield Unfinished(operator, f"{before - left} of {counted(before, 'pod')} replaced")
 
     def unrelated_rollouts(self, edited_until: float) -> Iterator[Owner]:
         """Yield the unrelated workloads that were edited meanwhile, and have not settled."""
@@ -176,10 +231,15 @@ class NamespaceTracker:
         return max((tracked.last_active_at for tracked in related), default=-inf)
 
     def _is_in_profile(self, tracked: _Tracked) -> bool:
-        controller_name = tracked.last_known.controller_name if tracked.last_known else ""
-        return tracked.owner.name in self._names_in_profile or controller_name in self._names_in_profile
+        controller = (tracked.last_known and tracked.last_known.controller) or tracked.owner
+        return tracked.owner.name in self._names_in_profile or controller.name in self._names_in_profile
 
     def _forget_deleted(self, now: float) -> None:
         for owner, tracked in list(self._tracked.items()):
             if not tracked.workload and not tracked.pods and now - tracked.last_active_at > _FORGET_AFTER_S:
                 del self._tracked[owner]
+
+
+def _runs_images(pod: PodState, workload: WorkloadState) -> bool:
+    """Return whether a pod has the workload's images. It may have injected sidecars too."""
+    return workload.images.items() <= pod.images.items()

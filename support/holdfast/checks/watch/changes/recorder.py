@@ -26,7 +26,8 @@ from holdfast.kube.kinds import Json
 from holdfast.report.timeline.model import EventKind, TimelineEvent
 from holdfast.scenario.world import World
 
-QUIET_S = 5.0  # controllers react late, and an operator pauses between two pods
+QUIET_S = 5.0  # controllers react late
+_OPERATOR_QUIET_S = 60.0  # an operator pauses between two pods
 _NAMESPACE_INTERVAL_S = 1.0
 _NODE_INTERVAL_S = 2.0
 _RETRY_INTERVAL_S = 3.0
@@ -43,6 +44,8 @@ class Settlement:
     is_stuck: bool = False  # whether all that is pending needs a person, so that waiting is useless
     is_blind: bool = False  # whether the latest poll of a namespace has failed
     failed_jobs: tuple[str, ...] = ()
+    partly_replaced: tuple[str, ...] = ()  # a sentence for each operator that has replaced only some of its pods
+    quiet_s: float = QUIET_S  # how long nothing had to change
 
 
 @dataclass(slots=True)
@@ -129,6 +132,7 @@ class ChangeRecorder:
                 return Settlement(is_settled=False, pending=errors, is_blind=True, failed_jobs=failed_jobs)
 
             pending = []
+            partly_replaced = []
             is_moving = False
             active_at = since
             for namespace, tracker in self._trackers.items():
@@ -136,13 +140,25 @@ class ChangeRecorder:
                 for unfinished in tracker.unfinished(self._edited_until):
                     pending.append(f"{self._name_of(unfinished.owner, namespace)}: {unfinished.reason}")
                     is_moving = is_moving or not unfinished.is_stuck
+                if NODES not in self.log.groups:  # a drain or a lost node explains why only some pods were replaced
+                    for replaced in tracker.partly_replaced(self._edited_until):
+                        partly_replaced.append(f"{self._name_of(replaced.owner, namespace)}: {replaced.reason}")
+            if partly_replaced:
+                quiet_s = max(quiet_s, _OPERATOR_QUIET_S)
             is_quiet = all(tracker.polled_at - active_at >= quiet_s for tracker in self._trackers.values())
 
         # A new rollout shows the previous one's exceeded deadline for a moment, so being stuck takes quiet too.
         is_stuck = bool(pending) and is_quiet and not is_moving
         if not pending and not is_quiet:
             pending.append(f"the workloads have not yet been unchanged for {quiet_s:g} s")
-        return Settlement(not pending, tuple(pending), is_stuck, failed_jobs=failed_jobs)
+        return Settlement(
+            not pending,
+            tuple(pending),
+            is_stuck,
+            failed_jobs=failed_jobs,
+            partly_replaced=tuple(partly_replaced),
+            quiet_s=quiet_s,
+        )
 
     def stop(self) -> None:
         """Stop recording. This does not wait for a poll that is under way, whose result is discarded."""

@@ -13,6 +13,7 @@ from holdfast.kube.kinds import Json
 from holdfast.kube.workloads import crash_looping, desired_pod_count, is_finished, is_ready, why_not_started
 
 _JOB_SCHEDULERS = ("CronJob", "ScaledJob")
+_REVISION_LABELS = ("controller-revision-hash", "rollouts-pod-template-hash")
 _STARTED_BY_HAND = "cronjob.kubernetes.io/instantiate"  # set by `kubectl create job --from=cronjob/...`
 
 
@@ -40,6 +41,7 @@ class PodState:
     is_finished: bool
     is_crash_looping: bool
     why_not_started: str
+    revision: tuple[str, ...] = ()  # equal in pods of the same version, as far as their images and labels show
 
     @property
     def should_be_ready(self) -> bool:
@@ -64,7 +66,7 @@ class WorkloadState:
     spec_hash: int  # without the replica count, which an autoscaler changes at any time
     images: Mapping[str, str]  # by container
     releases: frozenset[str]
-    controller_name: str
+    controller: Owner | None
     is_scheduled_job: bool
     desired: int
     updated: int
@@ -84,7 +86,7 @@ class NodeState:
 
 def pod_state(pod: Json, now: datetime) -> PodState:
     """Return the state of a pod. `now` is the API server's time."""
-    status = pod.get("status", {})
+    status, labels = pod.get("status", {}), pod["metadata"].get("labels", {})
     containers = [*status.get("initContainerStatuses", []), *status.get("containerStatuses", [])]
     return PodState(
         name=pod["metadata"]["name"],
@@ -97,13 +99,15 @@ def pod_state(pod: Json, now: datetime) -> PodState:
         is_finished=is_finished(pod),
         is_crash_looping=any(now < container.stable_at for container in crash_looping(status)),
         why_not_started=why_not_started(status),
+        revision=(*_images(pod["spec"]).values(), *(labels.get(label, "") for label in _REVISION_LABELS)),
     )
 
 
 def workload_state(kind: str, body: Json) -> WorkloadState:
     """Return the state of a Deployment, StatefulSet, DaemonSet or Job."""
     metadata, spec, status = body["metadata"], body["spec"], body.get("status", {})
-    controller = _controller_of(body) or Owner("", "")
+    controller = _controller_of(body)
+    has_scheduler = controller is not None and controller.kind in _JOB_SCHEDULERS
     desired = 0 if kind == "Job" else desired_pod_count(body)
     available = status.get("availableReplicas", status.get("numberAvailable", 0))
     updated = status.get("updatedReplicas", status.get("updatedNumberScheduled", 0))
@@ -112,8 +116,8 @@ def workload_state(kind: str, body: Json) -> WorkloadState:
         spec_hash=hash(json.dumps({**spec, "replicas": None}, sort_keys=True)),
         images=_images(spec["template"]["spec"]),
         releases=_releases(metadata),
-        controller_name=controller.name,
-        is_scheduled_job=controller.kind in _JOB_SCHEDULERS and _STARTED_BY_HAND not in metadata.get("annotations", {}),
+        controller=controller,
+        is_scheduled_job=has_scheduler and _STARTED_BY_HAND not in metadata.get("annotations", {}),
         desired=desired,
         updated=updated,
         unavailable=max(0, desired - available),
