@@ -8,7 +8,7 @@ import weakref
 
 from holdfast.base.waiting import Deadline
 from holdfast.observer.plan import MAX_PROBE_RUN_S
-from holdfast.observer.run import AgentConnection, ObserverError
+from holdfast.observer.run import AgentConnection
 
 _INTERVAL_S = 3.0
 _TIMEOUT_S = 5.0
@@ -32,13 +32,13 @@ def stop_all_traffic() -> None:
 def _beat_until_ended(agent: weakref.ref[AgentConnection], run: str, stop_request: threading.Event) -> None:
     unreachable = Deadline(MAX_PROBE_RUN_S)
     while not stop_request.wait(_INTERVAL_S) and not unreachable.over:
-        with contextlib.suppress(ObserverError):
+        with contextlib.suppress(Exception):  # not only ObserverError: a gateway may answer with a page that is no JSON
             if not _beat(agent(), run):
                 break
             unreachable = Deadline(MAX_PROBE_RUN_S)
     _stop_requests.discard(stop_request)
     if stop_request.is_set() and (client := agent()):
-        with contextlib.suppress(ObserverError):  # then the missing heartbeats stop it
+        with contextlib.suppress(Exception):  # then the missing heartbeats stop it
             client.call("POST", f"runs/{run}/stop", {}, _TIMEOUT_S)
 
 

@@ -66,7 +66,9 @@ def test_the_records_of_a_killed_run_are_named_until_they_are_forgotten(run: Run
     with subprocess.Popen(command, cwd=project_dir(), env=env, start_new_session=True) as process:
         try:
             assert within(WITHIN_S, lambda: has_lease(killed) and stored("hf") > 20)
-            assert killed not in run(HOLDFAST, "status", env=notes).text, "it is alive"
+            status = run(HOLDFAST, "status", env=notes).text
+            assert f"run {killed} in notes: active, sending" in status
+            assert f"killed run {killed}" not in status
         finally:
             os.killpg(process.pid, signal.SIGKILL)
 

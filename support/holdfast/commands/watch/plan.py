@@ -94,7 +94,7 @@ def describe_omissions(profile: Profile) -> Iterator[str]:
 
 
 def feature_text(traffic: WatchedTraffic, limits: WatchLimits) -> str:
-    """Return the feature of one traffic. Writes are read back first, because a lost write is a failed request too."""
+    """Return the feature of one traffic."""
     checks = ["each confirmed write is read back"] if traffic.writes else []
     checks.append(f"outages are limited to {limits.max_downtime}" if limits.max_downtime else "outages are reported")
     checks.append(f"failures are limited to {limits.max_failed}" if limits.max_failed else "failures are reported")
