@@ -99,7 +99,7 @@ def _catalogue(_: argparse.Namespace) -> int:
 
 
 def _halt(_: argparse.Namespace) -> int:
-    """Run `holdfast halt`, which stops disruptive runs and reverts all faults."""
+    """Run `holdfast halt`, which stops all runs and reverts all faults."""
     from holdfast.commands import profile_commands
 
     return profile_commands.halt(print, ProgressReporter().say)
@@ -242,7 +242,7 @@ def _watch_value(validator: str, text: str) -> str:
 
 def _add_watch_options(watch: argparse.ArgumentParser) -> None:
     duration = partial(_watch_value, "validate_positive_duration")
-    watch.usage = "%(prog)s [options] (-- COMMAND ... | --command NAME | --for DURATION)"
+    watch.usage = "%(prog)s [options] [--for DURATION] [-- COMMAND ... | --command NAME]"
     watch.epilog = (
         "These flags override the limits under `watch` in the profile. If you limit neither downtime nor failures, "
         "the default is --max-downtime 2s --max-failed 0. Losing a confirmed write always fails the watch. "
@@ -259,7 +259,7 @@ def _add_watch_options(watch: argparse.ArgumentParser) -> None:
         dest="period",
         type=duration,
         metavar="DURATION",
-        help="measure for this long, such as 20m, while something else makes the change",
+        help="measure for at least this long, such as 20m, even if no change is seen; works with or without a command",
     )
     watch.add_argument(
         "--max-downtime",
@@ -357,7 +357,7 @@ def _parser() -> argparse.ArgumentParser:
     )
     command(
         "status",
-        "show the cluster, its nodes, deployed examples, active faults and leftover test data",
+        "show the cluster, its nodes, deployed examples, runs, traffic, active faults and leftover test data",
         cluster_commands.status,
     ).add_argument(
         "--forget",
@@ -398,7 +398,7 @@ def _parser() -> argparse.ArgumentParser:
     )
     command("report", "build the report of the last run", _report)
     command("catalogue", "list every promise with its latest result, and write catalogue.html", _catalogue)
-    command("halt", "stop all disruptive runs in the cluster, including other teams', and revert their faults", _halt)
+    command("halt", "stop all runs in the cluster, including other teams', and revert their faults", _halt)
     command(
         "uninstall",
         "stop this profile's runs, revert their faults, and remove holdfast's objects unless other teams use them",

@@ -53,7 +53,7 @@ _PAGINATION_CHECK_ATTEMPTS = 3  # the most that `rule_out_pagination` makes per 
 _RESERVED_ATTEMPTS = 100  # a sample stays this far below the limit, because attempts continue until the traffic stops
 _ATTEMPT_MARGIN_S = 2.0  # added to the timeouts of one attempt
 _MAX_ATTEMPT_S = 25.0  # the traffic must be able to stop within 30 s
-_ORPHANED_S = 45.0  # how long traffic continues after its run is killed, if the janitor watches that run
+_ORPHANED_S = 45.0  # how long traffic continues after its run is killed, with a margin
 _SESSIONS_LOST = "the observer lost the session data that identifies them, probably because it restarted"
 _STORED = "stored"  # stands in for a checksum: the read-back action's expectations decide if a record is correct
 
@@ -96,12 +96,10 @@ class JourneyTraffic(Traffic):
         so_far = max(journalled, int(self.probe.rate * elapsed)) + 1  # the journal is not read all the time
         if self.count_journeys:
             so_far, elapsed = journalled + 1, 0.0  # this count is current
-        # The observer renews the deadline of slow or prolonged traffic, so without a janitor a full run may follow.
-        remaining_s = _ORPHANED_S if self.customer.system.left_data.has_janitor else MAX_PROBE_RUN_S
         # `so_far` may miss the attempts at a raised rate and at the ingress addresses, so add them for the whole time.
         peak_rate = max(self.probe.rate, self.customer.system.cap_rate(self.specification.max_rate))
         uncounted_rate = peak_rate - self.probe.rate + self._ingress_rate
-        at_most = so_far + self.probe.rate * remaining_s + uncounted_rate * (elapsed + remaining_s)
+        at_most = so_far + self.probe.rate * _ORPHANED_S + uncounted_rate * (elapsed + _ORPHANED_S)
         limit = len(self.trials) + self.allowed * len(runs) if self.allowed else inf
         return int(min(limit, so_far)), int(min(limit, at_most))
 

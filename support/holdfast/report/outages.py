@@ -40,6 +40,7 @@ class PublishedOutage:
     held: float = 0.0  # the seconds that those successes span
     lost: int = 0  # only in results before 0.4.0, whose downtime includes this many lost writes
     failed: int | None = None  # the number of failed requests since the fault; None if it was not recorded
+    under_own_load: bool = False  # whether holdfast's own load explains some of the scenario's failures
     successes_between: int = 0  # between the first failure and the last
     intermittent_s: float = 0.0  # the length of a longer outage, with some successes, around the judged gap
 
@@ -86,6 +87,8 @@ class FaultOutage:
             remarks.append(f"{outage.successes_between} succeeded in between")
         if outage.intermittent_s:
             remarks.append(f"requests failed on and off for at least {outage.intermittent_s:.2f} s")
+        if outage.under_own_load:
+            remarks.append("some failures came and went with holdfast's own load")
         if outage.in_a_row and self.result.status == "passed":
             remarks.append(f"the last {outage.in_a_row} requests succeeded in a row, over {outage.held:.0f} s")
         return remarks
@@ -119,7 +122,8 @@ def fault_outages_of(raw_result: Mapping[str, Any], results: Path) -> list[Fault
     for step, latest_fault in _steps_with_faults(raw_result):
         fault = latest_fault or fault
         outages = [PublishedOutage(**fields) for fields in read_attached(step, results, _JUDGED_ATTACHMENT)]
-        if step.get("status") == "broken" and "not known" not in map(verdict_of_bounds, outages):
+        is_valid = any(outage.under_own_load or verdict_of_bounds(outage) == "not known" for outage in outages)
+        if step.get("status") == "broken" and not is_valid:
             continue  # the step is inconclusive because the measurement itself is in doubt
         for outage in outages:
             judged.append((fault, outage))
@@ -129,9 +133,10 @@ def fault_outages_of(raw_result: Mapping[str, Any], results: Path) -> list[Fault
     reported = _without_duplicates(judged)
     # Only steps validate their measurements. If anything is inconclusive, the other outages may be invalid.
     step_statuses = [step.get("status") for step in raw_result.get("steps", ())]
-    if "broken" not in (result.status, *step_statuses):
-        judged_outages = [outage for _, outage in judged]
-        reported += [(fault, outage) for outage in _read_observed_outages(raw_result, results, judged_outages)]
+    is_conclusive = "broken" not in (result.status, *step_statuses)
+    for outage in _read_observed_outages(raw_result, results, [outage for _, outage in judged]):
+        if is_conclusive or outage.under_own_load:
+            reported.append((fault, outage))
     return [
         FaultOutage(description + _outage_suffix(outage), result, outage, promise_by_outage.get(outage, ""))
         for description, outage in reported

@@ -16,7 +16,6 @@ from holdfast.journeys import repeated
 from holdfast.kube import ApiError
 from holdfast.observer import agents, leftovers
 from holdfast.observer.leftovers import Leftover, LeftoverCounter, LeftoverTracker
-from holdfast.observer.plan import MAX_PROBE_RUN_S
 from holdfast.observer.presence import Presence
 from holdfast.report.redaction import REDACTOR
 from holdfast.scenario.cleanup import left_data
@@ -77,7 +76,7 @@ def test_the_estimate_for_a_killed_run_allows_for_a_raised_rate(lab):
     assert most >= peak_rate * (10 + repeated._ORPHANED_S)
 
 
-def test_the_estimate_for_slow_traffic_allows_for_a_renewed_deadline(lab):
+def test_the_estimate_for_slow_traffic_allows_for_the_time_after_a_kill(lab):
     scenario = signed_in(lab, API)
     scenario.repeats("Ann", "orders 1 ring")
     traffic = scenario.world.traffic
@@ -86,7 +85,7 @@ def test_the_estimate_for_slow_traffic_allows_for_a_renewed_deadline(lab):
 
     least, most = traffic.estimate_attempts(time.monotonic() - 300)
 
-    assert most - least == 2 * MAX_PROBE_RUN_S
+    assert most - least == 2 * repeated._ORPHANED_S
 
 
 def test_the_short_form_of_a_write_is_named_by_its_key_in_the_profile(lab):

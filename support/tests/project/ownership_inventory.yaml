@@ -45,7 +45,8 @@ holdfast/faults/drain.py:
   operations: .evict, .evict, .patch, .patch, .patch
   fault: injects, rehearses or reverts it
 holdfast/faults/halt.py:
-  operations: .apply, .apply, .delete
+  operations: .apply, .apply, .delete, .delete
+  mark: the label of the load generator's Jobs, in holdfast's namespace
   fault: reverts it as its record says
 holdfast/faults/history.py:
   operations: .patch
@@ -114,7 +115,7 @@ holdfast/observer/observer.py:
   operations: delete
   advice: selects the observer's pods by their label
 holdfast/observer/presence.py:
-  operations: .patch, .patch, .patch, .patch
+  operations: .patch, .patch, .patch, .patch, .patch
   mark: Presence checks the ConfigMap
 holdfast/observer/probe_pods.py:
   operations: .delete, .delete, .delete, .delete

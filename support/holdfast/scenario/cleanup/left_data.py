@@ -28,11 +28,6 @@ class ScenarioLeftovers:
     kept_reasons: dict[str, str] = field(default_factory=dict)  # test data that was deliberately not removed -> why
 
     @property
-    def has_janitor(self) -> bool:
-        """Whether the janitor would end this run's traffic if the run were killed now."""
-        return self.world.suite.faults.cached_value is not None
-
-    @property
     def _store_labels(self) -> list[str]:
         """The labels that identify the store under test in records of leftover test data. Empty without such a store.
 

@@ -21,6 +21,7 @@ from holdfast.verdicts.gaps import (
     find_success_gaps,
     longest_success_gap,
 )
+from holdfast.verdicts.own_load import find_self_inflicted_failures
 
 _Period = tuple[float, float]  # start and end
 
@@ -89,6 +90,8 @@ def unreported_outages(traffic: Traffic, already_reported: Sequence[ReportedOuta
     outages: list[PublishedOutage] = []
     for probes in _group_by_endpoint(traffic, ungrouped=reported):
         outages.extend(_endpoint_outages(traffic, probes, since, reported.get(probes[0], [])))
+    if any(outage.failed for outage in outages) and not journal.doubt and find_self_inflicted_failures(journal, since):
+        outages = [replace(outage, under_own_load=True) for outage in outages]
     main_outages = [outage for outage in outages if not outage.another]
     main_outages.sort(key=lambda outage: (outage.most is not None, -outage.least, -(outage.most or 0.0)))
     return main_outages + [outage for outage in outages if outage.another]
