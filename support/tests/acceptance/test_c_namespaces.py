@@ -118,7 +118,7 @@ class Team:
         body["cluster"] = {"namespace": SITE}
         body["observer"] = {"image": "localhost/holdfast/observer:2"}
         body["postgres"] = {"records": database["postgres"]["orders"] | {"namespace": DATA}}
-        body["allow"] = database["allow"] | opt_ins
+        body["allow"] = database["allow"] | {"data_loss": {"records": "Only tests use it."}} | opt_ins
         self.profile.write_text(yaml.safe_dump(body))
         printed = self.holdfast("rights", "--user", f"system:serviceaccount:{SITE}:tester").text
         accounts.grant(printed[printed.index("---") :])
