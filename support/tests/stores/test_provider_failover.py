@@ -39,7 +39,7 @@ from support.tests.stores.lab import (
     write,
 )
 from support.tests.stores.postgres_lab import running
-from support.tests.stores.redis_lab import LocalRedis
+from support.tests.stores.redis_lab import AUTH_CONFIG, LocalRedis
 from support.tests.stores.test_one_database import build_world
 
 HOST, (OLD, NEW) = "store.outside.test", ADDRESSES
@@ -171,6 +171,18 @@ def test_a_restart_of_postgres_is_no_failover_unless_the_profile_says_so(tmp_pat
 def test_a_restart_is_a_new_process_on_the_same_machine(after, is_restart):
     before = Identity("old", True, machine="db-0" if after.machine else "", seen_at=100)
     assert after.is_restart_of(before) is is_restart
+
+
+@pytest.mark.servers
+def test_a_restart_of_redis_is_no_failover(servers, tmp_path):
+    servers.start(OLD, servers.port, AUTH_CONFIG)
+    store = store_at(tmp_path, "redis", servers.port, password="passwords/right")
+    restart = functools.cache(lambda: (servers.kill(0), servers.start(OLD, servers.port, AUTH_CONFIG)))
+    failover = fault(store, tmp_path, "true", before_poll=lambda _: restart())
+    # In a real run, the checks before the command take this long.
+    wait_until(lambda: SYSTEM_CLOCK.now() > failover.effect.before.seen_at + 3.5, "the time of the checks")
+    with raises_explained(FaultFailed, headline="only restarted"):
+        proof_of(failover)
 
 
 def test_a_failover_that_comes_after_the_command_has_ended_is_waited_for(cache, servers, tmp_path):
