@@ -2,13 +2,15 @@
 
 import asyncio
 from concurrent.futures import ThreadPoolExecutor
+from itertools import count
 from unittest.mock import AsyncMock, Mock
 
 import psycopg
 import pytest
 
 from holdfast.observer.agent.sql import PostgresConnection, PostgresLogin
-from holdfast.stores.postgres.probe import _AbandonedCommits
+from holdfast.stores.postgres.probe import _MAX_PGPOOL_SESSIONS, _AbandonedCommits
+from support.tests.patience import HUNG_S
 from support.tests.stores.lab import wait_until
 from support.tests.stores.postgres_lab import writing
 
@@ -69,9 +71,40 @@ def statements_after_a_timeout(monkeypatch, show_pool_version, refused_connectio
     return statements
 
 
-def test_nothing_is_terminated_behind_pgpool(monkeypatch):
-    pgpool = Mock(return_value=(["pool_version"], [("4.3.5",)]))
-    assert statements_after_a_timeout(monkeypatch, pgpool) == ["SELECT pid", "SHOW pool_version"]
+def test_behind_pgpool_nothing_is_terminated_and_only_a_few_sessions_get_stuck(members, probe, monkeypatch):
+    real_ask = PostgresConnection.ask
+
+    async def ask_pgpool(connection, statement, *arguments):
+        assert "pg_terminate_backend" not in statement
+        return await real_ask(connection, statement.replace("pool_version", "server_version"), *arguments)
+
+    async def write_until_the_replica_is_back():
+        try:
+            attempts = []
+            while not probe._abandoned_commits._is_pgpool:
+                attempts.append(asyncio.create_task(probe.attempt(len(attempts))))
+                await asyncio.sleep(0.2)
+            most = max(len(attempts), _MAX_PGPOOL_SESSIONS)
+            await asyncio.gather(*attempts, *(probe.attempt(seq) for seq in range(1000, 1040)))
+            later = await asyncio.gather(*(probe.attempt(seq) for seq in range(2000, 2040)))
+            assert 0 < members.execute(WAITING) <= most
+            assert any("stuck behind Pgpool" in result.error for result in later)
+
+            members.configure("synchronous_standby_names", '"db-1"')
+            async with asyncio.timeout(HUNG_S):
+                for seq in count(3000):
+                    if (await probe.attempt(seq)).outcome == "ok":
+                        break
+        finally:
+            probe.close()
+
+    monkeypatch.setattr(PostgresConnection, "ask", ask_pgpool)
+    members.configure("synchronous_standby_names", "absent")
+    try:
+        asyncio.run(write_until_the_replica_is_back())
+    finally:
+        members.configure("synchronous_standby_names", '"db-1"')
+        members.synchronous()
 
 
 def test_the_termination_is_tried_again_if_the_server_is_full(monkeypatch):

@@ -317,7 +317,7 @@ def test_a_failover_is_followed_and_lost_rows_are_detected(lab: MysqlLab) -> Non
 
 
 def test_the_tables_of_a_killed_run_are_removed(lab: MysqlLab) -> None:
-    lab.do("CREATE DATABASE holdfast", "CREATE TABLE holdfast.holdfast_theirs (id INT)")
+    lab.do("CREATE DATABASE IF NOT EXISTS holdfast", "CREATE TABLE holdfast.holdfast_theirs (id INT)")
     caught_up(lab)
     first, second = lab.store(), lab.store()
     first.write(), second.write()
@@ -327,42 +327,43 @@ def test_the_tables_of_a_killed_run_are_removed(lab: MysqlLab) -> None:
     )
     assert asyncio.run(run_query(first._table.cleanup_request(HOSTS[0], lab.port)))["error"] == ""
     assert lab.store().remove_own_data() == f"the table holdfast.{second._table.name}"
-    assert lab.leftovers() == ["holdfast", "holdfast_theirs"]
+    assert lab.leftovers() == ["holdfast_theirs"]
     lab.do("DROP DATABASE holdfast")
-    caught_up(lab)
-    lab.store().write()
-    assert lab.store().remove_own_data().endswith(", the database holdfast")
 
 
 def test_a_teams_database_named_holdfast_stays_although_it_is_empty(lab: MysqlLab) -> None:
-    lab.do("CREATE DATABASE holdfast")
+    lab.do("CREATE DATABASE IF NOT EXISTS holdfast")
     caught_up(lab)
     killed, later = lab.store(), lab.store()
     killed.write()
     assert later.remove_own_data() == f"the table holdfast.{killed._table.name}"
-    assert (lab.leftovers(), list(later.system.left_data.kept_reasons)) == (["holdfast"], ["the database holdfast"])
+    assert (lab.leftovers(), list(later.system.left_data.kept_reasons)) == ([], ["the database holdfast"])
     lab.do("DROP DATABASE holdfast")
 
 
-def test_a_teams_procedure_keeps_the_database_that_holdfast_created(lab: MysqlLab) -> None:
-    lab.store().write()
+def test_a_procedure_that_holdfast_cannot_see_survives_in_the_database_that_it_created(lab: MysqlLab) -> None:
+    store = lab.store()
+    store.write()
     lab.do("CREATE PROCEDURE holdfast.theirs() SELECT 1")
-    lab.account("caller", TEST_TABLE_GRANT, "EXECUTE ON holdfast.*", "SLAVE MONITOR ON *.*")
     caught_up(lab)
-    assert "the database" not in lab.store({"user": "caller"}).remove_own_data()
-    assert lab.leftovers() == ["holdfast"]
+    assert not store._table._client.run_sql(HOSTS[0], "SHOW PROCEDURE STATUS WHERE Db = 'holdfast'")
+    assert asyncio.run(run_query(store._table.cleanup_request(HOSTS[0], lab.port)))["error"] == ""
+    lab.store().write()
+    assert lab.store().remove_own_data().startswith("the table holdfast.")
+    assert lab.leftovers() == []
+    assert len(lab.do("SHOW PROCEDURE STATUS WHERE Db = 'holdfast'")) == 1
     lab.do("DROP DATABASE holdfast")
 
 
 def test_a_teams_table_of_the_same_name_is_neither_written_nor_dropped(lab: MysqlLab, monkeypatch: Any) -> None:
     monkeypatch.setattr("holdfast.stores.mysql.table.new_ledger", lambda _: "r1-abcdef")
-    lab.do("CREATE DATABASE holdfast", "CREATE TABLE holdfast.holdfast_r1_abcdef (id INT)")
+    lab.do("CREATE DATABASE IF NOT EXISTS holdfast", "CREATE TABLE holdfast.holdfast_r1_abcdef (id INT)")
     caught_up(lab)
     store = lab.store()
     with pytest.raises(NotOwned):
         store.write()
     assert asyncio.run(run_query(store._table.cleanup_request(HOSTS[0], lab.port)))["error"] == ""
-    assert (store.remove_own_data(), lab.leftovers()) == ("", ["holdfast", "holdfast_r1_abcdef"])
+    assert (store.remove_own_data(), lab.leftovers()) == ("", ["holdfast_r1_abcdef"])
     lab.do("DROP DATABASE holdfast")
 
 

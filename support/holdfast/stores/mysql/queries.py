@@ -185,7 +185,8 @@ def _run_statements(connection: MysqlConnection, request: MysqlRequest) -> Json:
 def _drop_test_tables(connection: MysqlConnection, request: MysqlRequest) -> Json:
     """Drop those of the request's `tables` whose comment is one of `marks`, which proves that holdfast created them.
 
-    With `with_database`, also drop the database if that leaves it empty. No DDL is sent for objects that do not exist.
+    The database stays: DROP DATABASE would also remove whatever this account cannot see in it. No DDL is sent for
+    tables that do not exist.
     """
     database = request["database"]
     listing = f"""
@@ -201,14 +202,7 @@ def _drop_test_tables(connection: MysqlConnection, request: MysqlRequest) -> Jso
     for table in sorted(marked):
         connection.select_db(database)  # replication filters go by the default database
         execute_sql(connection, f"DROP TABLE IF EXISTS `{table}`")
-    if not request["with_database"] or len(marked) < len(result["rows"]):
-        return {}
-    routines = execute_sql(connection, "SELECT 1 FROM information_schema.ROUTINES WHERE ROUTINE_SCHEMA = %s", database)
-    events = execute_sql(connection, "SELECT 1 FROM information_schema.EVENTS WHERE EVENT_SCHEMA = %s", database)
-    if routines or events or not execute_sql(connection, "SHOW DATABASES LIKE %s", database):
-        return {}
-    execute_sql(connection, f"DROP DATABASE IF EXISTS `{database}`")
-    return {"database_dropped": True}
+    return {}
 
 
 def _with_new_connection(

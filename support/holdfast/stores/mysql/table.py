@@ -10,7 +10,7 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Sequence
 
-from holdfast.plugin.ownership import COMMENT, NO_PROOF, NotOwned
+from holdfast.plugin.ownership import COMMENT, NotOwned
 from holdfast.plugin.store import (
     MAX_PROBE_RUN_S,
     Leftover,
@@ -25,11 +25,9 @@ from holdfast.plugin.store import (
 from holdfast.stores.mysql.client import QUERY_TIMEOUT_S, Json, MysqlClient, MysqlQueryFailed
 from holdfast.stores.mysql.member import MysqlMember
 
-_HOLDFAST_DATABASE = "holdfast"  # the only database that holdfast ever creates or drops
+_HOLDFAST_DATABASE = "holdfast"  # the only database that holdfast ever creates
 _LEFTOVER_KIND = "tables of holdfast"
-# MySQL has no comment on a database, so the table carries the mark of both.
-_COMMENT_WITH_DATABASE = f"{COMMENT}, in a database that holdfast created"
-_OWNERSHIP_COMMENTS = (COMMENT, _COMMENT_WITH_DATABASE)
+_OWNERSHIP_COMMENTS = (COMMENT, f"{COMMENT}, in a database that holdfast created")  # the second is from before 0.4.0
 _CREATE_TABLE_SQL = """CREATE TABLE IF NOT EXISTS `{}` (
   client VARCHAR(40) NOT NULL, seq BIGINT NOT NULL, note VARCHAR(255) NOT NULL, PRIMARY KEY (client, seq)
 ) ENGINE = InnoDB DEFAULT CHARSET = ascii COMMENT = '{}'"""
@@ -53,7 +51,6 @@ class MysqlTestTable:
         self.name = "holdfast_" + re.sub("[^a-z0-9]", "_", self.ledger.lower())[-50:]
         self._galera = members[0].in_galera
         self._use_database_sql = f"USE `{client.database}`"
-        self._creates_database = not any(member.has_database for member in members)
         self._may_be_replica = any(member.may_replicate for member in members)
         for member in members:
             client.require_write_privileges(member)
@@ -90,8 +87,7 @@ class MysqlTestTable:
         if self._client.database == _HOLDFAST_DATABASE:
             # Even if the database exists here, a replica that is not in the profile may lack it.
             statements.append(f"CREATE DATABASE IF NOT EXISTS {_HOLDFAST_DATABASE}")
-        comment = _COMMENT_WITH_DATABASE if self._creates_database else COMMENT
-        statements += [self._use_database_sql, _CREATE_TABLE_SQL.format(self.name, comment)]
+        statements += [self._use_database_sql, _CREATE_TABLE_SQL.format(self.name, COMMENT)]
         self._client.run_sql(host, *statements, writes=True)
 
     def _drop(self, hosts: Sequence[str]) -> None:
@@ -102,12 +98,7 @@ class MysqlTestTable:
     @property
     def _drop_arguments(self) -> Json:
         """The arguments of the observer's query that drops this table."""
-        return {
-            "tables": [self.name],
-            "marks": _OWNERSHIP_COMMENTS,
-            "with_database": self._creates_database,
-            "galera": self._galera,
-        }
+        return {"tables": [self.name], "marks": _OWNERSHIP_COMMENTS, "galera": self._galera}
 
     def cleanup_request(self, host: str, port: int) -> Json:
         """Return the request with which the observer drops the table if the holdfast process dies."""
@@ -156,10 +147,7 @@ class MysqlTestTable:
 
 
 def remove_all_test_tables(client: MysqlClient, host: str) -> str:
-    """Drop the test tables of all runs, and the database if holdfast created it and it is then empty.
-
-    Return a description of what was dropped, or an empty string.
-    """
+    """Drop the test tables of all runs. Return a description of them, or an empty string."""
     database = client.database
     all_tables = client.run_sql(host, _LISTING.format(database))
     test_tables = [
@@ -172,23 +160,11 @@ def remove_all_test_tables(client: MysqlClient, host: str) -> str:
             if (row["age"] or 0) < _IN_USE_S:
                 reason = f"a run in another cluster may use it until it is {_IN_USE_S / 60:g} minutes old"
                 raise Unknown(f"{database}.{row['name']} was not dropped: {reason}")
-    will_be_empty = (
-        database == _HOLDFAST_DATABASE
-        and len(test_tables) == len(all_tables)
-        and bool(client.run_sql(host, f"SHOW DATABASES LIKE '{_HOLDFAST_DATABASE}'"))
-    )
-    with_database = will_be_empty and any(row["comment"] == _COMMENT_WITH_DATABASE for row in test_tables)
     tables = [row["name"] for row in test_tables]
-    removed = [f"the table {database}.{name}" for name in tables]
     if tables:
-        response = client.run_query(
-            "drop", host, 5 * QUERY_TIMEOUT_S, tables=tables, marks=_OWNERSHIP_COMMENTS, with_database=with_database
-        )
-        if response.get("database_dropped"):
-            removed.append(f"the database {_HOLDFAST_DATABASE}")
-    if will_be_empty and not with_database:
-        client.store.system.left_data.record_kept(
-            f"the database {_HOLDFAST_DATABASE}", f"{NO_PROOF}. Drop it if it is not yours"
-        )
+        client.run_query("drop", host, 5 * QUERY_TIMEOUT_S, tables=tables, marks=_OWNERSHIP_COMMENTS)
+    if database == _HOLDFAST_DATABASE and client.run_sql(host, f"SHOW DATABASES LIKE '{database}'"):
+        reason = "it may hold objects that holdfast's account cannot see. Drop it if nothing in it is yours"
+        client.store.system.left_data.record_kept(f"the database {database}", reason)
     client.store.system.left_data.forget_removed(_LEFTOVER_KIND, 0.0)
-    return ", ".join(removed)
+    return ", ".join(f"the table {database}.{name}" for name in tables)

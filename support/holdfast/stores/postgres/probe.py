@@ -33,6 +33,9 @@ _CONNECTION_ENDED = ("08", "57P")  # SQLSTATE classes after which the statement 
 _ABANDONED_SESSIONS = """FROM pg_stat_activity
 WHERE wait_event = 'SyncRep' AND strpos(query, %s) > 0 AND query_start < now() - make_interval(secs => %s)"""
 _TERMINATION_DELAY_S = 0.1  # until the server, too, sees the statement as older than its timeout
+_MAX_PGPOOL_SESSIONS = 8  # a quarter of Pgpool's default pool, which the applications share
+# Writes a commit record without waiting for a replica. The replica's reply to it releases the commits that do wait.
+_WAKE_REPLICA = "SELECT txid_current()"
 _MAX_TERMINATION_TRIES = 5  # after the last timeout; a try fails if the server is down or has no free connection
 
 
@@ -45,6 +48,8 @@ class _AbandonedCommits:
     Pausing the writes would also limit the sessions, but would lengthen the measured downtime. After a change of
     synchronous_standby_names, PostgreSQL releases waiting commits only at the replica's next reply, which can take ten
     seconds if nothing is written.
+
+    Behind Pgpool nothing may be terminated, so there the sessions are counted, and writes wait while too many exist.
     """
 
     def __init__(self, account: PostgresLogin, connect_s: float, statement_s: float) -> None:
@@ -55,12 +60,42 @@ class _AbandonedCommits:
         self._timeout_count = 0
         self._is_pgpool: bool | None = None  # None until it has been checked
         self._is_closed = False
+        self._open_sessions = 0  # of writes in progress
+        self._stuck_sessions = 0  # of writes that have timed out, until a query shows that they have ended
+        self._session_ended = asyncio.Event()
         self._task: asyncio.Task[None] | None = None
 
     def record_timeout(self) -> None:
         """Start to terminate the abandoned sessions in the background, unless that is already under way."""
         self._timeout_count += 1
-        if not self._is_pgpool and (self._task is None or self._task.done()):
+        self._stuck_sessions += 1
+        self._start_task()
+
+    @property
+    def has_free_session(self) -> bool:
+        """Whether another write may start. Only Pgpool has a limit."""
+        return not self._is_pgpool or self._open_sessions + self._stuck_sessions < _MAX_PGPOOL_SESSIONS
+
+    async def reserve_session(self) -> bool:
+        """Wait for a free session, as for a connection from a pool. Return False if none becomes free in time."""
+        if self._is_pgpool is None and self._open_sessions > _MAX_SPARE_CONNECTIONS:
+            self._start_task()  # by the first timeout, Pgpool's pool would be full
+        try:
+            async with asyncio.timeout(self._connect_s):
+                while not self.has_free_session:
+                    self._session_ended.clear()
+                    await self._session_ended.wait()
+        except TimeoutError:
+            return False
+        self._open_sessions += 1
+        return True
+
+    def release_session(self) -> None:
+        self._open_sessions -= 1
+        self._session_ended.set()
+
+    def _start_task(self) -> None:
+        if self._task is None or self._task.done():
             self._task = asyncio.create_task(self._terminate_until_none_is_left())
 
     def close(self) -> None:
@@ -68,15 +103,18 @@ class _AbandonedCommits:
         self._is_closed = True
 
     async def _terminate_until_none_is_left(self) -> None:
-        """Repeat until a try has succeeded with no new timeout meanwhile, or too many tries have failed."""
+        """Repeat until a try has succeeded with no new timeout meanwhile, or too many tries have failed.
+
+        Behind Pgpool, repeat until the sessions have ended by themselves.
+        """
         failed_tries = 0
-        while failed_tries < _MAX_TERMINATION_TRIES and not self._is_pgpool:
+        while failed_tries < _MAX_TERMINATION_TRIES:
             timeouts_before = self._timeout_count
             await asyncio.sleep(_TERMINATION_DELAY_S)
             if self._is_closed:
                 return
             succeeded = await self._try_to_terminate()
-            if self._timeout_count > timeouts_before:
+            if self._timeout_count > timeouts_before or (self._is_pgpool and self._stuck_sessions):
                 failed_tries = 0
             elif succeeded:
                 return
@@ -86,19 +124,27 @@ class _AbandonedCommits:
     async def _try_to_terminate(self) -> bool:
         """Terminate the abandoned sessions over a new connection. Return False after any error or timeout."""
         parameters = (self.sql_comment, self._statement_s)
+        timeouts_before = self._timeout_count
         try:
             connection = await PostgresConnection.open(self._account, self._connect_s, self._statement_s)
             with contextlib.closing(connection):
                 _, sessions = await connection.ask(f"SELECT pid {_ABANDONED_SESSIONS}", parameters, self._statement_s)
-                if sessions and not await self._leads_to_pgpool(connection):
+                is_piling_up = bool(sessions) or self._open_sessions > _MAX_SPARE_CONNECTIONS
+                if is_piling_up:
+                    await self._detect_pgpool(connection)
+                if sessions and self._is_pgpool:
+                    await connection.ask(_WAKE_REPLICA, (), self._statement_s)
+                elif sessions:
                     statement = f"SELECT pg_terminate_backend(pid) {_ABANDONED_SESSIONS}"
                     await connection.ask(statement, parameters, self._statement_s)
         except (psycopg.Error, OSError, StatementTimedOut):
             return False
+        self._stuck_sessions = self._timeout_count - timeouts_before + (len(sessions) if self._is_pgpool else 0)
+        self._session_ended.set()
         return True
 
-    async def _leads_to_pgpool(self, connection: PostgresConnection) -> bool:
-        """Return whether the endpoint is Pgpool, which takes a terminated session for a shutdown and fails over."""
+    async def _detect_pgpool(self, connection: PostgresConnection) -> None:
+        """Find out whether the endpoint is Pgpool, which takes a terminated session for a shutdown and fails over."""
         if self._is_pgpool is None:
             try:
                 await connection.ask("SHOW pool_version", (), self._statement_s)  # Pgpool answers this itself
@@ -106,7 +152,6 @@ class _AbandonedCommits:
                 self._is_pgpool = False
             else:
                 self._is_pgpool = True
-        return self._is_pgpool
 
 
 class DirectProbe(LedgerProbe):
@@ -130,17 +175,24 @@ class DirectProbe(LedgerProbe):
 
     async def attempt(self, seq: int) -> Result:
         """Insert the row with sequence number `seq`, and return the outcome."""
-        requested_at = time.monotonic()
-        connection = self._idle.pop()[1] if self._reuses_connection and self._idle else await self._connect()
-        if isinstance(connection, Result):
-            return connection
-        return await self._insert_and_release(connection, requested_at, seq)
+        if not await self._abandoned_commits.reserve_session():
+            return Result("fail", f"not sent: {_MAX_PGPOOL_SESSIONS} earlier writes are still stuck behind Pgpool")
+        try:
+            requested_at = time.monotonic()
+            connection = self._idle.pop()[1] if self._reuses_connection and self._idle else await self._connect()
+            if isinstance(connection, Result):
+                return connection
+            return await self._insert_and_release(connection, requested_at, seq)
+        finally:
+            self._abandoned_commits.release_session()
 
     async def extra(self, seq: int) -> Result:
         """Insert a row between the scheduled attempts, on an idle connection if there is one.
 
         New connections are rate-limited, so that they do not pile up on a server that is slow to accept them.
         """
+        if not self._abandoned_commits.has_free_session:
+            return Result("unsent")
         self._keep_idle_until = time.monotonic() + self._max_reuse_s
         self._prune_idle()
         if not self._idle and self._may_open() and (error := await self._check_tcp()):
