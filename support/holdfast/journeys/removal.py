@@ -53,6 +53,7 @@ class RecordRemoval:
     records: Records
     writes: Sequence[SentWrite]
     leftover_counter: LeftoverCounter
+    skipped_lost_count: int = field(default=0, init=False)  # lost records that `run` has counted as leftovers
     _reusable_keys: dict[SentWrite, str] = field(default_factory=dict)  # only the keys that another record could get
     _may_be_paginated: bool = False  # whether the read-back action may show only one page of a list
 
@@ -83,12 +84,16 @@ class RecordRemoval:
             for written in unverified
             if written not in gone and self._record_identity(written) not in deleted_identities
         ]
+        # A record that the website no longer shows may still be stored, like the row of an upload whose file is gone.
+        self.skipped_lost_count = sum(
+            written.lost and self._record_identity(written) not in deleted_identities for written in gone
+        )
 
         without_key = self.records.remove(
-            [written.write for written in deletable], self.leftover_counter, len(remaining)
+            [written.write for written in deletable], self.leftover_counter, len(remaining) + self.skipped_lost_count
         )
         if self.records.reference_session and self.records.reads_from_list and self._can_verify_ownership:
-            remaining = self._remove_page_by_page(remaining, without_key)
+            remaining = self._remove_page_by_page(remaining, without_key + self.skipped_lost_count)
 
         absent: set[SentWrite] = set()
         if self.records.reference_session and not self._may_be_paginated:
@@ -224,7 +229,10 @@ class RecordRemoval:
     def _caveats(self, missing_count: int, unverified: Sequence[SentWrite]) -> Iterator[str]:
         """Yield the report's warnings about records that were skipped because they are missing or unverified."""
         if missing_count:
-            yield f"Clean-up skipped {missing_count} missing records: their keys may now belong to other records."
+            yield (
+                f"Clean-up skipped {counted(missing_count, 'record')} that the website no longer shows, because their "
+                "keys may now belong to other records. They may still be stored."
+            )
         if unverified:
             first_key, last_key = self._reusable_keys[unverified[0]], self._reusable_keys[unverified[-1]]
             key_range = first_key if first_key == last_key else f"{first_key} to {last_key}"

@@ -19,6 +19,7 @@ from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.journeys import loss_detection, script, unique_ids
 from holdfast.journeys.customer import Customer, Session, describe_website, explain_wrong_answer
 from holdfast.journeys.data_loss_window import has_team_change
+from holdfast.journeys.lasting_writes import require_writes_are_removed
 from holdfast.journeys.once import perform
 from holdfast.journeys.records import (
     VISIBILITY_TIMEOUT_S,
@@ -286,9 +287,10 @@ class JourneyTraffic(Traffic):
 def start(customer: Customer, template: Script, title: str, rate: float) -> JourneyTraffic:
     """Run the script once as a trial, then have the observer repeat it `rate` times per second.
 
-    Raises Unknown if the trial fails, or if a write cannot be read back.
+    Raises Refusal if nothing would remove its writes, and Unknown if the trial fails or a write cannot be read back.
     """
     system = customer.system
+    require_writes_are_removed(system.profile, system.profile.site, template)
     leftover_counters = [
         system.left_data.track(describe_leftover_records(customer, write)) for write in template.writes
     ]
@@ -401,8 +403,10 @@ class _Cleanup:
 
     def _count(self, write_index: int) -> None:
         """Update the count of leftover test data with the records that this action has written."""
-        writes = [written.write for written in self._sent_writes(write_index) if not written.lost]
-        self.leftover_counters[write_index].set_remaining(*count_outcomes(writes))
+        writes = self._sent_writes(write_index)
+        confirmed, unknown = count_outcomes(written.write for written in writes if not written.lost)
+        lost_count = sum(written.lost for written in writes)  # not shown any more, but possibly still stored
+        self.leftover_counters[write_index].set_remaining(confirmed, unknown + lost_count)
 
     def _remove(self, write_index: int) -> None:
         """Delete this action's records, and add a warning to the report for any that are skipped."""
@@ -415,15 +419,16 @@ class _Cleanup:
             for caveat in removal.run():
                 attach_caveat(caveat)
         finally:
-            self._report_records_in_a_former_store(write_index, sum(written.lost for written in writes))
+            lost_count = sum(written.lost for written in writes)
+            self._report_records_in_a_former_store(write_index, lost_count, removal.skipped_lost_count)
 
-    def _report_records_in_a_former_store(self, write_index: int, lost_count: int) -> None:
+    def _report_records_in_a_former_store(self, write_index: int, lost_count: int, already_counted: int) -> None:
         """Count lost records as possible leftovers if the team's change may have moved the website to another store."""
         records, counter = self.records[write_index], self.leftover_counters[write_index]
         if not lost_count or not has_team_change(records.customer.system):
             return
         least, most = counter.count()
-        counter.set_remaining(least, most - least + lost_count)
+        counter.set_remaining(least, most - least + lost_count - already_counted)
         attach_caveat(
             f"If the change has connected the website to another store, the {counted(lost_count, 'missing record')} "
             f"may still be in the previous one. Their names begin with {records.customer.shared.prefix}."

@@ -113,6 +113,8 @@ class Script:
         self.steps[-1]["confirms"] += writes[len(enclosing_writes) :]
 
         if signs_out(call.name, action):
+            for step in self.steps[start:]:
+                step["signs_out"] = True
             self._record_sign_out()
             return
         certainty = self._detect_sign_in(call.name, self.steps[start:])

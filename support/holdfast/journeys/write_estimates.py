@@ -12,6 +12,7 @@ from holdfast.base.feature_files import features_that_may_run
 from holdfast.base.paths import is_user_feature
 from holdfast.journeys import script, step_text, unique_ids
 from holdfast.journeys.customer import SharedCustomerState
+from holdfast.journeys.lasting_writes import allows_lasting_writes, lasting_writes, opt_in_for
 from holdfast.journeys.script import IdAllocator, Script
 from holdfast.observer.plan import MAX_PROBE_RUN_S
 from holdfast.profiles import Profile
@@ -39,7 +40,7 @@ def describe_write_estimates(profile: Profile) -> list[str]:
         if per_attempt := max_records_per_attempt(journey):
             maximum = per_attempt * max_attempts + other_records
             typical = per_attempt * min(max_attempts, _TYPICAL_ATTEMPTS) + other_records
-            estimate = maximum, typical, _cleanup_warning(journey)
+            estimate = maximum, typical, _cleanup_warning(profile, site_name, journey)
             estimates[site_name, text] = max(estimate, estimates.get((site_name, text), estimate))
     for site_name, site in profile.web.items():
         background = site.background
@@ -49,7 +50,9 @@ def describe_write_estimates(profile: Profile) -> list[str]:
             )
             maximum = max_records_per_attempt(job) * min(max_attempts, int(MAX_PROBE_RUN_S / background.every_s))
             typical = max_records_per_attempt(job) * min(max_attempts, int(_TYPICAL_JOB_TRAFFIC_S / background.every_s))
-            estimates.setdefault((site_name, background.job), (maximum, typical, _cleanup_warning(job)))
+            estimates.setdefault(
+                (site_name, background.job), (maximum, typical, _cleanup_warning(profile, site_name, job))
+            )
     if not estimates:
         return []
     report = [
@@ -69,11 +72,14 @@ def max_records_per_attempt(journey: Script) -> int:
     return max(len(journey.writes), len(modifying_steps))
 
 
-def _cleanup_warning(journey: Script) -> str:
+def _cleanup_warning(profile: Profile, site_name: str, journey: Script) -> str:
     """Return a suffix for the report line that warns of records left behind, or "" if every write is undone."""
-    if journey.writes and all(write.undo for write in journey.writes):
+    if not lasting_writes(journey):
         return ""
-    return "; nothing removes them"
+    site = profile.web[site_name]
+    if allows_lasting_writes(profile, site):
+        return "; nothing removes them"
+    return f"; nothing removes them, so a run refuses this journey without `{opt_in_for(site)}`"
 
 
 def _build_script(actions: Mapping[str, Action], action_texts: Iterable[str]) -> Script:

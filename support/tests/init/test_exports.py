@@ -142,9 +142,10 @@ def test_a_mutation_is_recognised_and_sent_unchanged(sent: Any, key: str, tmp_pa
     assert draft.journey is None
 
 
-def test_a_persisted_query_can_be_the_journey(tmp_path: Path) -> None:
+def test_a_persisted_query_is_only_proposed_as_the_journey_because_it_may_write(tmp_path: Path) -> None:
     draft = draft_from_har(tmp_path, [asks({"operationName": "GetNotes", "extensions": HASH})])
-    assert draft.actions[draft.journey["again"]]["json"]["extensions"] == HASH
+    ((name, action),) = draft.actions.items()
+    assert (action["json"]["extensions"], f"# journey: {{again: {name}}}" in draft.text) == (HASH, True)
 
 
 def test_a_sign_in_that_graphql_has_refused_is_left_out(tmp_path: Path) -> None:

@@ -155,7 +155,7 @@ def test_a_short_id_is_kept_only_for_its_own_kind_and_a_cart_needs_a_session(tmp
     assert draft.actions["creates a cart"]["json"] == {"product_id": "{product}", "quantity": 2, "shelf_id": 2}
     assert draft.actions["gets the products"]["keep"] == {"product": "$[?@.name == 'Ring'].id"}
     assert draft.actions["finds the order"]["get"] == "/api/orders/{order}"
-    assert draft.journey == {"again": ["signs in", "gets the products", "creates a cart", "creates an order"]}
+    assert "# journey: {again: [signs in, gets the products, creates a cart, creates an order]}" in draft.text
 
 
 def test_the_form_in_the_row_with_the_id_is_submitted(tmp_path: Path) -> None:

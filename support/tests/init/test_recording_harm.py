@@ -38,11 +38,34 @@ def test_a_journey_that_pays_sends_or_removes_is_only_proposed(tmp_path, entries
     assert "The `journey` is commented out" in draft.output
 
 
+def removed(path):
+    return entry(f"DELETE {path}/5", 204)
+
+
+def test_a_journey_whose_records_nothing_removes_is_only_proposed(tmp_path):
+    draft = draft_from_har(tmp_path, created("/api/notes"))
+    assert (draft.journey, "# journey: {again: creates a note}" in draft.text) == (None, True)
+    assert 'nothing removes what "creates a note" writes' in draft.output
+
+
+@pytest.mark.parametrize(
+    ("path", "fields", "key"),
+    [
+        ("/api/products", {"sku": "R-100"}, "sku"),
+        ("/api/coupons", {"code": "SUMMER"}, "code"),
+        ("/api/notes", {"colour": "red"}, ""),
+    ],
+)
+def test_a_creation_that_may_overwrite_a_record_by_its_key_is_commented_out(tmp_path, path, fields, key):
+    draft = draft_from_har(tmp_path, [*created(path, **fields), removed(path)])
+    assert (f"may overwrite an existing record with the same {key}" in draft.text) == bool(key)
+    assert ("\n        post:" in draft.text, "\n        delete:" in draft.text) == (not key, not key)
+
+
 def test_a_harmless_write_is_preferred_and_needs_no_cart(tmp_path):
     cart = entry("POST /cart/add", 200, {}, json_body={"sku": 3})
-    assert draft_from_har(tmp_path, [cart, *created("/api/payments", "rent"), *created("/api/reviews")]).journey == {
-        "again": "creates a review"
-    }
+    entries = [cart, *created("/api/payments", "rent"), *created("/api/reviews"), removed("/api/reviews")]
+    assert draft_from_har(tmp_path, entries).journey == {"again": "creates a review"}
 
 
 @pytest.mark.parametrize("link", ["/orders.php?action=delete&id=4", "/deleteOrder/4"])

@@ -11,6 +11,7 @@ from http.client import HTTPConnection
 from pathlib import Path
 from typing import Any
 from unittest.mock import patch
+from urllib.parse import urlsplit
 
 import yaml
 from behave.model import Table
@@ -175,7 +176,10 @@ class Lab:
 
     def profile(self, actions: Mapping[str, Any] | None = None, **more: Any) -> Profile:
         site = {"url": f"http://127.0.0.1:{self.shop.port}", "actions": actions or {}, **more}
-        return Profile.model_validate({"promises": ["web"], "cluster": {"namespace": "x"}, "web": {"shop": site}})
+        allow = {"test_data": {urlsplit(site["url"]).hostname: "Only tests use this shop."}}
+        return Profile.model_validate(
+            {"promises": ["web"], "cluster": {"namespace": "x"}, "web": {"shop": site}, "allow": allow}
+        )
 
     def scenario(self, actions: Mapping[str, Any] | None = None, **more: Any) -> Scenario:
         return self.scenario_of(self.profile(actions, **more))

@@ -56,7 +56,7 @@ def test_record_estimates_cover_the_profile_and_user_features(monkeypatch):
 
 def test_a_write_without_read_back_is_counted_and_reported_as_not_removed(monkeypatch):
     (line,) = told(monkeypatch, with_action_keys(API, ORDERS, confirmed_by=None, undone_by=None), journey=JOURNEY)
-    assert line.endswith("at most 12000, usually about 700; nothing removes them")
+    assert "at most 12000, usually about 700; nothing removes them, so a run refuses this journey without" in line
 
 
 def test_by_default_the_limit_ends_no_scenario_early():

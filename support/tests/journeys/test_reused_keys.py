@@ -51,7 +51,7 @@ def test_a_reused_key_is_not_deleted_even_without_a_ledger_check(lab, actions, c
     scenario = stopped(lab, actions)
     of(lab, 1)[0]["reference"] = THEIRS
     assert (scenario.run_clean_ups(), [order["reference"] for order in lab.shop.orders]) == ([], [THEIRS])
-    assert caveats[0].startswith("Clean-up skipped 1 missing records")
+    assert caveats[0].startswith("Clean-up skipped 1 record that the website no longer shows")
 
 
 def test_nothing_is_deleted_after_all_keys_were_reused(lab):

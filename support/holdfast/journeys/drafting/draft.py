@@ -4,12 +4,15 @@ from __future__ import annotations
 
 import math
 import re
+from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
 from pydantic import ValidationError
 
 from holdfast.base.errors import ExitCode, Refusal
+from holdfast.journeys.lasting_writes import lasting_writes
+from holdfast.journeys.script import IdAllocator, Script, parse_action_call
 from holdfast.profiles.actions import PLACEHOLDER, Action
 
 Object = dict[str, Any]
@@ -73,6 +76,16 @@ def escape_placeholders(value: Any) -> Any:
         harmless = re.sub(r"\{(?=secret:|env:)", "{ ", value)
         return PLACEHOLDER.sub(lambda match: f"{{{match[0]}}}", harmless)
     return 0 if isinstance(value, float) and not math.isfinite(value) else value
+
+
+def find_lasting_write(drafts: Mapping[str, Draft], journey: Object) -> str:
+    """Return the first action that the journey repeats and whose writes nothing removes, or "" if there is none."""
+    actions = {name: Action.model_validate(draft.action) for name, draft in drafts.items()}
+    again = journey.get("again", [])
+    script = Script(actions, IdAllocator(lambda: "id"))
+    for sentence in [again] if isinstance(again, str) else again:
+        script.add(parse_action_call(actions, sentence))
+    return next(iter(lasting_writes(script)), "")
 
 
 def require_valid_action(action: Object) -> None:

@@ -12,3 +12,4 @@ web:
       body: {productId: "acc-{id}", sku: "acc-{id}", name: "acc-{id}", stockLevel: 1}
       read: "/api/v1/products/acc-{id}"
     workloads: [server]
+allow: {test_data: {inventory-service: Only tests use this stock.}}

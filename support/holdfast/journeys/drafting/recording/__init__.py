@@ -92,7 +92,7 @@ def _site_name(origin: str) -> str:
 
 def _sample_feature(drafts: RecordingDrafts) -> list[str]:
     """Return the lines of a feature that crashes the database under the journey, or [] if there is no safe journey."""
-    if not drafts.journey or drafts.dangerous_action:
+    if not drafts.journey or drafts.dangerous_action or drafts.lasting_action:
         return []
     again = drafts.journey["again"]
     repeated = again if isinstance(again, str) else ", ".join(again)
@@ -130,6 +130,11 @@ def _summary_messages(drafts: RecordingDrafts, selection: Selection) -> Iterator
         yield (
             f'The `journey` is commented out: "{drafts.dangerous_action}" may pay, send or remove something, '
             "and would be done 10 to 100 times a second."
+        )
+    elif drafts.lasting_action:
+        yield (
+            f'The `journey` is commented out: nothing removes what "{drafts.lasting_action}" writes. '
+            "Record its deletion too, or name the website's host under `allow.test_data`."
         )
     elif drafts.journey:
         yield "Check the `journey`. It is sent 10 to 100 times a second; `most_per_second` at the top level caps that."

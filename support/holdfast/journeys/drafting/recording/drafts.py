@@ -10,7 +10,15 @@ from dataclasses import dataclass
 from typing import Any
 
 from holdfast.journeys.drafting import wording
-from holdfast.journeys.drafting.draft import CART, LOGIN, RISKY_RESOURCE, Draft, Object, require_valid_action
+from holdfast.journeys.drafting.draft import (
+    CART,
+    LOGIN,
+    RISKY_RESOURCE,
+    Draft,
+    Object,
+    find_lasting_write,
+    require_valid_action,
+)
 from holdfast.journeys.drafting.recording import credentials, references
 from holdfast.journeys.drafting.recording.exchange import (
     EDIT_VERBS,
@@ -73,6 +81,7 @@ class RecordingDrafts:
         self.journey, self.journey_writes = self._choose_journey()
         for draft in self.actions.values():
             require_valid_action(draft.action)
+        self.lasting_action = find_lasting_write(self.actions, self.journey)
 
     def _find_public_page(self) -> str:
         """Return a recorded path that can be fetched without credentials or placeholders, or "" if there is none."""

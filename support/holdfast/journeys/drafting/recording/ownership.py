@@ -10,7 +10,7 @@ import re
 from collections.abc import Mapping, Sequence
 
 from holdfast.journeys.drafting import wording
-from holdfast.journeys.drafting.draft import CART, Draft
+from holdfast.journeys.drafting.draft import CART, Draft, dict_or_empty
 from holdfast.journeys.drafting.recording import references
 from holdfast.journeys.drafting.recording.exchange import CREATE_VERBS, STATE_VERBS, Exchange, Leaf, is_plural
 from holdfast.journeys.drafting.recording.records import CreatedRecord
@@ -29,6 +29,12 @@ _EMBEDDED_CHANGE = re.compile(
 )
 _NESTED_UPDATE = re.compile(r"_attributes[\W\d]+id\W*$")  # Rails changes the record in project_attributes[id]
 _CART_OWNER = re.compile(rf"{CART.pattern}|\b(user|customer|account)\b")
+# Fields by which many APIs find an existing record and overwrite it (an upsert), as "<kind of record>: <field>".
+_NATURAL_KEY = re.compile(
+    r".*: (code|handle|external id)"
+    r"|.*\b(product|item|article|book|variant): (sku|ean|gtin|upc|isbn|barcode)"
+    r"|.*\b(user|customer|contact|subscriber|member|account): (e ?mail|email address|user ?name)"
+)
 _UNPROVEN = "nothing shows that it changes only a record that the journey creates"
 _DEPENDENT = "it needs an action that is commented out"
 
@@ -78,6 +84,8 @@ class OwnershipCheck:
         if not (exchange.writes or exchange.may_remove or exchange.verbs.intersection(STATE_VERBS) or is_action_link):
             return ""
         if record := self._record_by_write.get(exchange):
+            if key := _fixed_natural_key(record, self._drafts[exchange]):
+                return f"it may overwrite an existing record with the same {key}; put {{id}} into that field"
             is_safe = self._only_adds(record, foreign) or (not foreign and self._changes_own_record(exchange, []))
         elif exchange.method == "POST" and not exchange.verbs and _CHANGES_NO_RECORD.search(exchange.nouns[-1]):
             is_safe = not (_embeds_change(exchange) or any(leaf.place == "path" for leaf in foreign))
@@ -205,6 +213,20 @@ def _may_return_existing_record(record: CreatedRecord) -> bool:
     if record.id_substitutions or write.verbs.intersection(CREATE_VERBS):
         return False
     return write.status == 200
+
+
+def _fixed_natural_key(record: CreatedRecord, draft: Draft) -> str:
+    """Return a field of a creation that keeps its recorded value although it may identify the record, or ""."""
+    if CART.search(" ".join(record.write.nouns)):
+        return ""
+    fields = dict_or_empty(draft.action.get("json") or draft.action.get("form"))
+    for wrapper in (record.noun, "data", "attributes"):
+        fields = fields | dict_or_empty(fields.get(wrapper))
+    for name, value in fields.items():
+        is_fixed = value != "" and {"id", "uuid"}.isdisjoint(placeholders(value))
+        if is_fixed and _NATURAL_KEY.fullmatch(f"{record.noun}: {' '.join(wording.split_words(name))}"):
+            return str(name)
+    return ""
 
 
 def _may_name_written_record(record: CreatedRecord, leaf: Leaf) -> bool:
