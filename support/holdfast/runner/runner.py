@@ -28,7 +28,7 @@ from holdfast.base.terminal import HEARTBEAT
 from holdfast.clusters import choice
 from holdfast.failover.external import opt_in
 from holdfast.kube.errors import api_errors_as_refusals
-from holdfast.profiles import GENERAL_FOLDERS, load_profile, profile_names
+from holdfast.profiles import GENERAL_FOLDERS, Profile, load_profile, profile_names
 from holdfast.profiles.systems import SYSTEMS
 from holdfast.report import result_files
 from holdfast.report.behave_record import recorded
@@ -322,7 +322,7 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
         """For a dry run, do what `before_features` does in a run. Without a profile, any feature may be meant."""
         if self._lists_steps or not self.uses_holdfast:
             return
-        profiles = {name: load_profile(name) for name in profile_names()}
+        profiles = _selected_profiles()
         if profiles:
             self.features = expand_for_targets(self.features, profiles)
         if unrequested := on_request.deselect_unrequested(self.features, profiles, self.config):
@@ -364,17 +364,9 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
         """Do a dry run, and return whether it failed.
 
         It reports whether all steps are defined, instead of behave's summary, which would say that nothing passed.
-        Raises Refusal if no scenario is selected.
         """
-        without_target = [feature for feature in self.features if target_of_feature(feature).skip_reason]
-        reasons = [
-            target_of_feature(scenario.feature).skip_reason for scenario in self._selected_scenarios(without_target)
-        ]
-        sys.stdout.writelines(f"Skipped: {reason}.\n" for reason in dict.fromkeys(reasons))
-        for feature in without_target:
-            feature.mark_skipped()
-        if self.uses_holdfast and not (self._lists_steps or self._selected_scenarios()):
-            raise Refusal("No scenario is selected.", "Check the paths, --tags and --name.", ExitCode.NOTHING_RUN)
+        if self.uses_holdfast and not self._lists_steps:
+            self._deselect_what_a_run_skips()
         summaries = [reporter for reporter in self.config.reporters if isinstance(reporter, SummaryReporter)]
         self.config.reporters[:] = [reporter for reporter in self.config.reporters if reporter not in summaries]
         failed = bool(super().run_model())
@@ -386,6 +378,17 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
                 "\nAll steps are defined.\n" if self._selected_scenarios() else "\nNo scenario was selected.\n"
             )
         return failed
+
+    def _deselect_what_a_run_skips(self) -> None:
+        """In a dry run, deselect the scenarios that no cluster would run. Raise Refusal if none is left."""
+        from holdfast.runner import offline_skips  # takes seconds, which an early refusal must not wait for
+
+        with_target = [feature for feature in self.features if not target_of_feature(feature).skip_reason]
+        enabled = list(filter(_is_enabled, self._selected_scenarios(with_target)))
+        offline_skips.deselect(self.features, _selected_profiles(), self.config, sys.stdout.write)
+        self._collect_undefined_steps(scenario for scenario in enabled if scenario.should_skip)  # a run rejects those
+        if not (self._selected_scenarios() or self.undefined_steps):
+            raise Refusal("No scenario would run.", "Check your selection and any skip reasons.", ExitCode.NOTHING_RUN)
 
     def _print_undefined_steps(self) -> None:
         """Print behave's snippets for a team's undefined steps. Suggestions come last, to stay on the screen."""
@@ -451,6 +454,10 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
             first = self.undefined_steps[0]
             problem = f"{first.location}: a step is {'ambiguous' if readings_of(first) else 'undefined'}."
             raise Refusal(problem, "No scenario was run.", ExitCode.USAGE)
+
+
+def _selected_profiles() -> dict[str, Profile]:
+    return {name: load_profile(name) for name in profile_names()}
 
 
 def _is_enabled(scenario: Any) -> bool:

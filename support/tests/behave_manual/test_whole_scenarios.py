@@ -14,7 +14,7 @@ PROFILE = """
     promises: [postgres]
     cluster: {namespace: shop}
     postgres:
-      orders: {statefulset: db, replicas: 3, service: db, account: {secret: db/password, user: shop, database: shop}}
+      orders: {statefulset: db, replicas: 3, service: db, patroni: {}, account: {secret: db/pw, user: a, database: a}}
 """
 
 
@@ -103,7 +103,22 @@ def test_a_missing_or_empty_test_plan_runs_nothing(project, command, file, code)
 @pytest.mark.parametrize("selection", ["--name nowhere", "--tags '@smoke and @evening'", "features/redis"])
 def test_a_dry_run_fails_like_a_run_if_nothing_is_selected(project, selection):
     project.run(f"behave {selection}", ExitCode.NOTHING_RUN)
-    assert "No scenario is selected" in project.run(f"holdfast test --dry-run {selection}", ExitCode.NOTHING_RUN)
+    assert "No scenario would run" in project.run(f"holdfast test --dry-run {selection}", ExitCode.NOTHING_RUN)
+
+
+def test_a_dry_run_skips_what_the_profile_or_a_tag_rules_out(project, dry_run):
+    project.write("features/till.feature", f"@wip\n{FEATURE}")
+    output = dry_run("holdfast test")
+    assert "Skipped PG-111" in output
+    assert "Skipped Opening, Closing: work in progress" in output
+    assert "A database without failover" not in output
+    dry_run("holdfast test --tags @PG-111", ExitCode.NOTHING_RUN)
+
+
+def test_a_dry_run_rejects_an_undefined_step_in_a_skipped_scenario_as_a_run_does(project):
+    project.write("features/till.feature", "Feature: Till\n  @needs.web\n  Scenario: Draft\n    Given a plan\n")
+    for command in ("behave", "behave --dry-run"):
+        assert "Given a plan" in project.run(command, ExitCode.USAGE)
 
 
 def test_a_dry_run_in_the_clone_lists_only_what_the_profile_promises(project):

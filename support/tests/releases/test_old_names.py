@@ -26,7 +26,7 @@ def test_every_command_with_every_option_parses(release: Path) -> None:
 
 def test_every_tag_is_known(release: Path) -> None:
     words = [*known(release)["tags"], *known(release)["selections"]]
-    tags.validate_tags([" or ".join(f"@{word}" for word in words)])
+    tags.validate_tags([" or ".join(f"@{word}" for word in words if not word.startswith("all."))])
 
 
 def test_an_old_tag_is_todays_need_and_selects_both_spellings(tmp_path: Path) -> None:

@@ -60,7 +60,6 @@ SYSTEM = System(
 )
 """
 BAKERY_PROFILE = """
-title: A bakery
 promises: [bakery]
 cluster: {namespace: bakery}
 own: {ovens: 2}

@@ -16,6 +16,7 @@ from holdfast.runner.order import injects_faults, selected_scenarios
 from holdfast.runner.reading import allure_plan
 from holdfast.runner.reading.tag_syntax import expressions_of
 from holdfast.runner.tags import declared_team_tags, parse_selection, tags_in
+from holdfast.runner.workspace import display_location
 
 FROM_HOLDFAST = "holdfast_command"  # for behave's -D: one of holdfast's commands has started behave
 
@@ -64,13 +65,13 @@ def reject_selection_by_team_tags(features: Sequence[Any], config: Any, *, names
     fault = next((scenario for scenario in faults if not is_selected_anyway(scenario)), None)
     if fault is None or (names_paths and not any(map(is_selected_anyway, selected_scenarios(features, config)))):
         return
-    example = f'shipped scenarios that inject faults, such as "{fault.name.strip()}"'
+    example = f"shipped scenarios that inject faults, such as {display_location(fault.location)}"
     if shared_tags:
         tags = " and ".join(f"@{tag}" for tag in sorted(shared_tags))
         problem = f"Your project uses {tags}, and that also selects {example}."
         remedy = (
-            "Rename your tag. Or pass a path: that of your own features to run only those, or a shipped folder such as "
-            "features/postgres to run only the shipped ones."
+            "Rename your tag. Or pass a path: that of your own features to run only those, or that of a shipped folder "
+            "to run only the shipped ones."
         )
     else:
         topics = " or ".join(f"@{tag}" for tag in sorted(doubtful_tags & fault.effective_tags))
