@@ -15,29 +15,15 @@ from pathlib import Path
 from typing import Any
 from xml.etree.ElementTree import Element, ElementTree, SubElement, indent
 
-from behave.reporter.base import Reporter
-
-from holdfast.report.folders import JUNIT_FILE, results_dir
+from holdfast.report.folders import JUNIT_FILE
 from holdfast.report.labels import RUN_ERROR_NAME, RUN_ERRORS_GROUP
 from holdfast.report.redaction import redact, replace_control_characters
 from holdfast.report.stored_explanation import explanation_in
-from holdfast.report.verdict import read_raw_results
 
 FILE = JUNIT_FILE
 # Allure status -> JUnit element, and the attribute that counts it.
 _ELEMENTS = {"failed": ("failure", "failures"), "broken": ("error", "errors"), "skipped": ("skipped", "skipped")}
 _LOCATION = re.compile(r"(?P<file>.+\.feature):(?P<line>\d+)")
-
-
-class JUnit(Reporter):  # type: ignore[misc]
-    """Replaces behave's own JUnit reporter for `--junit` and `--junit-directory`."""
-
-    def feature(self, feature: Any) -> None:
-        """Nothing to do: `end` reads the Allure results."""
-
-    def end(self) -> None:
-        """Write the JUnit file at the end of the run, when all Allure results exist."""
-        write(read_raw_results(results_dir()), Path(self.config.junit_directory) / FILE)
 
 
 def write(results: Sequence[Mapping[str, Any]], file: Path) -> None:

@@ -23,7 +23,6 @@ from holdfast.base.interrupts import SECOND_INTERRUPT_HINT, handle_signals, rais
 from holdfast.base.terminal import HEARTBEAT_THREAD, write
 from holdfast.clusters import choice
 from holdfast.kube.authentication import RENEWAL_THREAD
-from holdfast.report.behave_record import recorded
 from holdfast.report.child_output import redacted_descriptor
 from holdfast.report.dead_workers import report_lost_scenario
 from holdfast.runner.console.workers import WorkersConsole
@@ -82,7 +81,6 @@ class ParallelRunner(HoldfastRunner):
         self._run_reporters()
         return failed
 
-    @recorded
     def run(self) -> bool:
         """Run behave, undo any redirection of the output afterwards, and return whether the run failed."""
         with ExitStack() as self._redacting:

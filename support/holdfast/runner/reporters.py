@@ -1,4 +1,4 @@
-"""The summary and JUnit reporters that holdfast uses in place of behave's."""
+"""The summary reporter that holdfast uses in place of behave's."""
 
 from __future__ import annotations
 
@@ -9,7 +9,6 @@ from typing import Any
 from behave.reporter.junit import JUnitReporter
 from behave.reporter.summary import SummaryReporter
 
-from holdfast.report import junit
 from holdfast.runner import workspace
 
 
@@ -52,8 +51,9 @@ class TimedSummary(SummaryReporter):  # type: ignore[misc]
 
 
 def replace_reporters(config: Any) -> None:
-    """Replace behave's reporters in its configuration. A team's own reporters stay."""
-    replacements = {JUnitReporter: junit.JUnit, SummaryReporter: TimedSummary}
-    for index, reporter in enumerate(config.reporters):
-        if type(reporter) in replacements:
-            config.reporters[index] = replacements[type(reporter)](config)
+    """Replace behave's summary, and remove its JUnit reporter, because the run's record writes that file.
+
+    A team's own reporters stay.
+    """
+    kept = [reporter for reporter in config.reporters if type(reporter) is not JUnitReporter]
+    config.reporters[:] = [TimedSummary(config) if type(one) is SummaryReporter else one for one in kept]

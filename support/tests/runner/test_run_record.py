@@ -221,7 +221,7 @@ def test_a_disk_that_fills_up_ends_the_run_cleanly_and_the_next_run_too(team: Pr
     options = {"stdout": subprocess.PIPE, "stderr": subprocess.STDOUT, "text": True, "timeout": HUNG_S}
     shell = ["unshare", "--map-root-user", "--mount", "sh", "-c", script]
     output = subprocess.run(shell, cwd=team.root, env=team.variables, check=False, **options).stdout
-    assert (output.count("exit 16"), output.count("The disk is full")) == (2, 2), output
+    assert ["The disk is full" in part for part in output.split("exit 16")] == [True, True, False], output
     assert ("Traceback" in output, '"green"' in output) == (False, False), output
     assert (team.root / "after_all").exists()
 

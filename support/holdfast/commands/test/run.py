@@ -8,7 +8,7 @@ from contextlib import nullcontext
 from pathlib import Path
 from typing import Any
 
-from holdfast.base import interrupts
+from holdfast.base import interrupts, os_errors
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.feature_files import find_parse_errors
 from holdfast.base.files import write_atomically
@@ -98,6 +98,9 @@ def test(
         except Refusal as refusal:
             announce(run_record.refusal_message(refusal))
             raise
+        except OSError as error:
+            announce(f"The run has not finished. {os_errors.refusal_for(error)}")
+            raise
         if code == ExitCode.NO_DISK_SPACE or not folders.has_results(run_dir):  # a refused run has none
             announce(behave_record.no_results_message(code))
             behave_record.end(record, config, code)
@@ -183,13 +186,6 @@ def _prepare_and_run(
                 else (run_behave or behave)(behave_arguments, environment)
             )
     return code, run_dir
-
-
-def record_no_results(message: str, _config: Any, *, render: bool) -> None:
-    """End the run without results, and publish `message` in their place."""
-    with run_record.recording(folders.run_dir_from_environment()) as record:
-        record.writes_html = render
-        record.end_without_results(message)
 
 
 def _junit_files(config: Any) -> set[Path]:
