@@ -30,8 +30,8 @@ from holdfast.programs import toolchain
 from holdfast.programs.cache import mark_if_new
 from holdfast.report import allure_view, excerpt, run_record
 from holdfast.report.environment import write_environment as write_environment
-from holdfast.report.folders import reports_dir, run_dir_from_environment
-from holdfast.report.verdict import parse_result
+from holdfast.report.folders import has_results, reports_dir, run_dir_from_environment
+from holdfast.report.verdict import parse_result, read_raw_results
 
 # Installing 159 small packages took 10 s, and rendering 4,500 scenarios 14 s. A process that needs this long hangs.
 _INSTALL_TIMEOUT_S = 300.0
@@ -178,20 +178,24 @@ def build_run(run_dir: Path, *, run_name: str, first_page: FirstPage = "") -> Pa
 
 
 def newest_results() -> Path:
-    """Return the results folder in $HOLDFAST_RUN_DIR if set, or else the newest one of holdfast or plain behave."""
+    """Return the results folder in $HOLDFAST_RUN_DIR if set, or else that of the last run that has results."""
     if run_dir := run_dir_from_environment():
         return run_dir / "results"
-    candidates = [*(reports_dir() / "runs").glob("*/results"), reports_dir() / "results"]
+    runs = sorted(run for run in (reports_dir() / "runs").glob("*") if has_results(run))  # named by their start time
+    candidates = [*(run / "results" for run in runs[-1:]), reports_dir() / "results"]
     return max(
         (folder for folder in candidates if any(folder.glob("*-result.json"))),
-        key=_last_modified,
+        key=_end_time,
         default=candidates[-1],
     )
 
 
-def _last_modified(results: Path) -> float:
-    """Return the modification time of the newest result file in a folder."""
-    return max(file.stat().st_mtime for file in results.glob("*-result.json"))
+def _end_time(results: Path) -> float:
+    """Return when a folder's last scenario ended. A copy or a CI cache may have changed the files' own times."""
+    try:
+        return max(int(result.get("stop", 0)) for result in read_raw_results(results)) / 1000
+    except Refusal:  # damaged; if this is the last run, reading it again names the file
+        return max(file.stat().st_mtime for file in results.glob("*-result.json"))
 
 
 def without_tracker(page: str) -> str:

@@ -16,6 +16,7 @@ _RUN_NOTES = (
     "environment.properties",
     ".in-history",
     "run.stopped",
+    "run.unreached",
     "run.command-*",
     "run.overloaded-*",
     "*.faults",

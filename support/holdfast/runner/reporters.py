@@ -1,4 +1,4 @@
-"""The summary reporter that holdfast uses in place of behave's."""
+"""The reporters that holdfast uses in place of behave's."""
 
 from __future__ import annotations
 
@@ -6,10 +6,17 @@ import time
 from types import SimpleNamespace
 from typing import Any
 
+from behave.reporter.base import Reporter
 from behave.reporter.junit import JUnitReporter
 from behave.reporter.summary import SummaryReporter
 
+from holdfast.base.paths import is_user_feature
+from holdfast.report.folders import results_dir
+from holdfast.report.labels import history_id_of, system_of
+from holdfast.report.unreached import TEAM_FEATURES, add_unreached
 from holdfast.runner import workspace
+from holdfast.runner.feature_targets import target_of_feature
+from holdfast.runner.order import selected_scenarios
 
 
 class TimedSummary(SummaryReporter):  # type: ignore[misc]
@@ -50,6 +57,26 @@ class TimedSummary(SummaryReporter):  # type: ignore[misc]
         super()._do_print_problematic_scenarios(kind, shown, stream)
 
 
+class UnreachedScenarios(Reporter):  # type: ignore[misc]
+    """Records the selected scenarios that the run has not reached."""
+
+    def __init__(self, config: Any) -> None:
+        super().__init__(config)
+        self._folders_by_id: dict[str, str] = {}
+
+    def feature(self, feature: Any) -> None:
+        """Note the feature's scenarios that are still untested."""
+        for scenario in selected_scenarios([feature], self.config):
+            if scenario.status.name == "untested" and not target_of_feature(feature).skip_reason:
+                folder = TEAM_FEATURES if is_user_feature(feature.filename) else system_of(feature.filename)
+                self._folders_by_id[history_id_of(scenario)] = folder
+
+    def end(self) -> None:
+        """Store them with the results."""
+        if self._folders_by_id:
+            add_unreached(results_dir(), self._folders_by_id)
+
+
 def replace_reporters(config: Any) -> None:
     """Replace behave's summary, and remove its JUnit reporter, because the run's record writes that file.
 
@@ -57,3 +84,4 @@ def replace_reporters(config: Any) -> None:
     """
     kept = [reporter for reporter in config.reporters if type(reporter) is not JUnitReporter]
     config.reporters[:] = [TimedSummary(config) if type(one) is SummaryReporter else one for one in kept]
+    config.reporters.append(UnreachedScenarios(config))

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import os
 import re
 import shutil
 import signal
@@ -235,8 +234,7 @@ def test_the_newest_results_are_rendered(tmp_path: Path, monkeypatch: pytest.Mon
         (tmp_path / "results", 3000 if newer == "plain" else 1),
     ):
         folder.mkdir(parents=True)
-        (folder / "x-result.json").touch()
-        os.utime(folder / "x-result.json", (at, at))
+        (folder / "x-result.json").write_text(json.dumps({"name": "x", "status": "passed", "stop": at}))
     (tmp_path / "runs" / "empty" / "results").mkdir(parents=True)
     assert report.build_run(report.newest_results().parent, run_name="again") == tmp_path / "latest" / "index.html"
     assert rendered[0][0] == (tmp_path / "results" if newer == "plain" else tmp_path / "runs" / "a" / "results")

@@ -44,6 +44,7 @@ from holdfast.programs import optional
 from holdfast.report.behave_record import FINISHED_IDS_KEY
 from holdfast.report.folders import RUN_DIR_VARIABLE
 from holdfast.report.report import write_environment
+from holdfast.report.unreached import UNREACHED_FILE
 from holdfast.runner import formatter_setup
 from holdfast.runner.cluster_setup import IMAGE_VARIABLE, resolve_pod_source
 from holdfast.runner.in_cluster.agent import PROJECT, RUN
@@ -207,7 +208,8 @@ class _Run:
         contents |= {
             f"profiles{os.path.normpath(name)}": Path(name) for name in self.profiles if Path(name).is_absolute()
         }
-        contents |= {f"{RUN}/results/{file.name}": file for file in self.results.glob("*-result.json")}
+        for pattern in ("*-result.json", UNREACHED_FILE):
+            contents |= {f"{RUN}/results/{file.name}": file for file in self.results.glob(pattern)}
         contents |= {f"{RUN}/results/{name}": note for name, note in self.failed_step_notes.items()}
         if any(profile.web for profile in self.profiles.values()) and _may_generate_load(self.arguments):
             optional.try_build(
