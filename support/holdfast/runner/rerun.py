@@ -15,10 +15,11 @@ from holdfast.report.dead_workers import report_lost_scenario
 from holdfast.report.folders import results_dir, watch_marker_file
 from holdfast.report.labels import history_id_of
 from holdfast.report.redaction import redact
+from holdfast.report.unreached import TEAM_FEATURES as TEAM_FEATURES
+from holdfast.report.unreached import read_unreached
 from holdfast.report.verdict import parse_result
 
 ARGUMENTS = ("-D", f"{ONLY_FAILED_KEY}=yes")  # for behave; HOLDFAST_RUN_DIR names the folder of the run
-TEAM_FEATURES = "*"  # in a set of feature folders: the user's own features, which run for any profile
 FAILED_STEP_SUFFIX = ".red"  # the suffix of the file that records a failed step, in the results folder
 
 
@@ -32,7 +33,8 @@ def last_run() -> tuple[Path, set[str]]:
     if not failed:
         problem = f"Nothing failed in the last run ({results.parent.name}), so there is nothing to rerun."
         raise Refusal(problem, "Leave out --failed to run everything.", ExitCode.NOTHING_RUN)
-    return results.parent, {TEAM_FEATURES if result.user_location else result.folder for result in failed}
+    folders = {TEAM_FEATURES if result.user_location else result.folder for result in failed}
+    return results.parent, folders | set(read_unreached(results).values())
 
 
 def record_failed_step(config: Any, scenario: Any, step: Any) -> None:
@@ -44,7 +46,7 @@ def record_failed_step(config: Any, scenario: Any, step: Any) -> None:
 
 
 def deselect_finished(features: Iterable[Any], config: Any) -> None:
-    """Deselect the scenarios that an earlier runner pod has finished and, with --failed, those that did not fail.
+    """Deselect the scenarios that an earlier runner pod has finished and, with --failed, those that have passed.
 
     A scenario that had a failed step when its pod was lost is reported, and is not run again.
     """
@@ -55,9 +57,10 @@ def deselect_finished(features: Iterable[Any], config: Any) -> None:
     for feature in features:
         scenarios += feature.walk_scenarios()
     _warn_about_renamed(failed or {}, set(map(history_id_of, scenarios)))
+    due = None if failed is None else {*failed, *read_unreached(results_dir())}
     for scenario in scenarios:
         history_id = history_id_of(scenario)
-        if history_id in config.userdata.get(FINISHED_IDS_KEY, "") or (failed is not None and history_id not in failed):
+        if history_id in config.userdata.get(FINISHED_IDS_KEY, "") or (due is not None and history_id not in due):
             scenario.mark_skipped()
         elif (marker := results_dir() / f"{history_id}{FAILED_STEP_SUFFIX}").exists():
             step = marker.read_text(encoding="utf-8")

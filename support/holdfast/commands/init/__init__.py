@@ -20,7 +20,7 @@ from holdfast.profiles.stores import KINDS
 
 _TEMPLATE = Path(__file__).with_name("template")
 _JOURNEY_FEATURE = "features/journey.feature"
-_REPORTS_GITIGNORE = "results/\nruns/\nlatest/\nproofs/\nhistory.jsonl\n"
+_REPORTS_GITIGNORE = "results/\nruns/\nlatest/\nproofs/\nhistory.jsonl\n.lock\n.unfinished\n"
 # The SHA-256 of the profile templates that earlier releases wrote.
 _RELEASED_TEMPLATES = (
     "0690a9001a381da7514c35d39262dc47b95dabbeef7ebd260e52ba08e43f9492",  # 16cc32e4
