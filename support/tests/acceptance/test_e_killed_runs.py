@@ -127,6 +127,7 @@ def test_whenever_a_run_is_killed_everything_comes_back(kind: str) -> None:
     print(f"{kind}: killed after, all back after: {'; '.join(took)}")  # noqa: T201 (the figures are what it is for)
 
 
+@pytest.mark.changes(f"next-door/pods/on-{MACHINE}-*")  # the run is killed before it has logged its fault
 @pytest.mark.parametrize("kind", [kind for kind in FAULTS if kind.startswith("machine-")])
 def test_a_node_comes_back_when_the_runs_systemd_unit_ends(kind: str) -> None:
     """systemd ends a unit by killing every process in its cgroup, whatever their session."""
