@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import base64
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 
 from holdfast.base.errors import Unknown
 from holdfast.base.explanation import Explanation
@@ -47,8 +47,7 @@ def tls_of(workload: Workload, tls: ClientTls | None) -> Mapping[str, str] | Non
     Credentials go to a store outside the cluster only over verified TLS, unless its entry says `tls: false` or
     `tls: {verify: false}`.
     """
-    opts_out = not tls.verify if tls else "tls" in workload.entry.model_fields_set
-    must_verify = not opts_out and not (tls and tls.authority) and _sends_credentials_outside(workload)
+    must_verify = not _opts_out(workload, tls) and not (tls and tls.authority) and _sends_credentials_outside(workload)
     if tls is None and not must_verify:
         return None
     tls = tls or ClientTls()
@@ -58,6 +57,33 @@ def tls_of(workload: Workload, tls: ClientTls | None) -> Mapping[str, str] | Non
     elif tls.authority:
         trust["authority"] = read_unmasked_secret(workload, tls.authority)
     return {"certificate": workload.system.secret(tls.certificate), "key": workload.system.secret(tls.key), **trust}
+
+
+def require_hosts_in_cluster(workload: Workload, tls: ClientTls | None, hosts: Iterable[str]) -> None:
+    """Raise Unknown if a host that the store's pods advertise is outside the cluster, unless its entry opts out.
+
+    Call it before sending a password there. The certificates of pods are not verified.
+    """
+    if _opts_out(workload, tls):
+        return
+    system = workload.system
+    pod_ips = {pod.ip for pod in workload.pods()}
+
+    def is_inside(host: str) -> bool:
+        return host in pod_ips or is_in_cluster(system.cluster, host, [system.namespace], system.observer.ask_dns)
+
+    for host in hosts:
+        if not (is_inside(host) or all(map(is_inside, system.observer.ask_dns(host)))):
+            headline = f"{workload.name} advertises {host}, which is outside the cluster, so no password was sent there"
+            remedy = (
+                "Use a port that advertises the names of its pods. To send the password to that host, "
+                "set `tls: {verify: false}`, or `tls: false` if it has no TLS."
+            )
+            raise Unknown(Explanation(headline, remedies=[remedy]))
+
+
+def _opts_out(workload: Workload, tls: ClientTls | None) -> bool:
+    return not tls.verify if tls else "tls" in workload.entry.model_fields_set
 
 
 def _sends_credentials_outside(workload: Workload) -> bool:

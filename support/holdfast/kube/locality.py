@@ -35,6 +35,11 @@ def is_in_cluster(cluster: Cluster, host: str, namespaces: Sequence[str], resolv
 
 
 def _is_service_name(cluster: Cluster, host: str, resolve: Resolve) -> bool:
+    name, separator, _ = host.partition(".svc.")
+    if separator and not _SERVICE_NAME.fullmatch(host):  # the cluster may have a domain of its own
+        addresses = set(resolve(host))
+        if addresses and addresses == set(resolve(f"{name}.svc")):
+            host = f"{name}.svc"
     match = _SERVICE_NAME.fullmatch(host) or _SHORT_SERVICE_NAME.fullmatch(host)
     if not match:
         return False

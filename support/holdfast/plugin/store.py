@@ -30,7 +30,7 @@ from holdfast.base.matchers import Final, without_complaints
 from holdfast.base.waiting import Deadline, eventually
 from holdfast.failover.access import Access, access_denied, collect_all_problems
 from holdfast.failover.base_store import BaseStore, start_consumer, start_member_writer
-from holdfast.failover.credentials import password_of, read_unmasked_secret, tls_of
+from holdfast.failover.credentials import password_of, read_unmasked_secret, require_hosts_in_cluster, tls_of
 from holdfast.failover.external.store import Identity, NoAnswer, OutsideStore
 from holdfast.failover.failover import Failover
 from holdfast.failover.led_store import Leadership
@@ -195,6 +195,7 @@ __all__ = [
     "password_of",
     "read_unmasked_secret",
     "record_causes",
+    "require_hosts_in_cluster",
     "row_of_note",
     "row_of_table",
     "rules",

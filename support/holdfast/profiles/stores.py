@@ -38,14 +38,16 @@ class Server(WorkloadSection):
         if getattr(cls, "outside_keys", None) is None:
             rejected.update(key for key in _EXTERNAL_KEYS if _is_inherited(cls, key, StoreSection))
             if "tls" in cls.model_fields and ClientTls in get_args(cls.model_fields["tls"].annotation):
-                rejected.update(("tls.authority", "tls.verify"))
+                rejected.add("tls.authority")
         return rejected
 
     @model_validator(mode="after")
     def _reject_tls_authority_for_pods(self) -> Server:
         tls = getattr(self, "tls", None)
-        if self.has_pods and isinstance(tls, ClientTls) and (key := tls.verification_key):
-            raise ValueError(f"tls.{key} is only for a store with `external`, because pods are reached by IP address")
+        if self.has_pods and isinstance(tls, ClientTls) and tls.authority:
+            raise ValueError(
+                "tls.authority is only for a store with `external`, because pods are reached by IP address"
+            )
         return self
 
     @property

@@ -31,8 +31,7 @@ class ClientTls(Section):
     """<secret>/<key> of the CA certificates that verify the server and its name, or `public` for the public CAs,
     which is the default outside the cluster. It needs `external`"""
     verify: bool = True
-    """whether a server outside the cluster is verified. With `false`, the connection is only encrypted. It needs
-    `external`"""
+    """whether a server outside the cluster must be verified. With `false`, the connection is only encrypted"""
 
     @model_validator(mode="after")
     def _require_certificate_with_key(self) -> ClientTls:
@@ -41,13 +40,6 @@ class ClientTls(Section):
         if self.authority and not self.verify:
             raise ValueError("with `verify: false`, `authority` would not be used; keep one of the two")
         return self
-
-    @property
-    def verification_key(self) -> str:
-        """The name of a key that is set and concerns the server's certificate, or "" if there is none."""
-        if self.authority:
-            return "authority"
-        return "verify" if "verify" in self.model_fields_set else ""
 
 
 def section_from_boolean(given: Any) -> Any:

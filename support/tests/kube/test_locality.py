@@ -9,6 +9,12 @@ import pytest
 from holdfast.kube.errors import Forbidden, NotFound
 from holdfast.kube.locality import is_in_cluster
 
+DNS = {
+    "traefik.gateway.svc": ["10.96.0.9"],
+    "site.shop.svc": ["10.96.0.5"],
+    "site.shop.svc.corp.internal": ["10.96.0.5"],
+    "site.shop.svc.example.org": ["192.0.2.7"],
+}
 PODS = {"selector": {"app": "x"}}
 
 
@@ -53,14 +59,14 @@ class NamespaceAccount:
 
 def is_inside(host: str) -> bool:
     cluster: Any = NamespaceAccount()
-    return is_in_cluster(cluster, host, ["shop"], lambda name: ["10.96.0.9"] if name == "traefik.gateway.svc" else [])
+    return is_in_cluster(cluster, host, ["shop"], lambda name: DNS.get(name, []))
 
 
 @pytest.mark.parametrize(
     "host",
     [
         *("site.shop", "site.shop.svc", "site-0.site.shop.svc.cluster.local", "patroni.shop.svc", "traefik.gateway"),
-        *("172.18.0.2", "10.96.0.5", "192.0.2.1", "::1", "localhost"),
+        *("172.18.0.2", "10.96.0.5", "192.0.2.1", "::1", "localhost", "site.shop.svc.corp.internal"),
     ],
 )
 def test_services_of_pods_and_nodes_are_inside(host: str) -> None:

@@ -7,7 +7,17 @@ from collections.abc import Mapping, Sequence
 from functools import cached_property
 from typing import Any
 
-from holdfast.plugin.store import Access, Explanation, Pod, Unknown, Workload, access_denied, password_of, tls_of
+from holdfast.plugin.store import (
+    Access,
+    Explanation,
+    Pod,
+    Unknown,
+    Workload,
+    access_denied,
+    password_of,
+    require_hosts_in_cluster,
+    tls_of,
+)
 from holdfast.stores.kafka.section import KafkaSection
 from holdfast.stores.kafka.view import KafkaView, pod_for_advertised_host
 
@@ -128,6 +138,8 @@ class Brokers:
             # <Service> and <pod>.<Service> resolve only in their own namespace.
             if ":" not in host and (len(labels) == 1 or (len(labels) == 2 and labels[0] in pod_names)):
                 suffixes[host] = f".{namespace}"
+            if self._entry.password:
+                require_hosts_in_cluster(self._store, self._entry.tls, [host + suffixes.get(host, "")])
             if len(view.pods) == 1 and not pod_for_advertised_host(host, view.pods):
                 self._require_reachable(host, suffixes.get(host, ""), port)
         if self._entry.services:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import re
 from collections.abc import Iterable, Mapping, Sequence
+from urllib.parse import urlsplit
 
 from holdfast.plugin.faults import Fault
 from holdfast.plugin.ownership import NO_PROOF, owns_container
@@ -43,6 +44,7 @@ from holdfast.plugin.store import (
     WritesToMember,
     budget,
     new_ledger,
+    require_hosts_in_cluster,
     row_of_note,
     start_member_writer,
     with_port,
@@ -357,7 +359,11 @@ class MongoDB(
         if not self.entry.failover:
             return {primary.pod.name: self.members.address(primary.pod)}
         pods = [*(member.pod.name for member in view.members), *view.errors_by_pod]
-        return {host: qualify_host(host, pods, namespace) for host in primary.hello.get("hosts", ())}
+        addresses = {host: qualify_host(host, pods, namespace) for host in primary.hello.get("hosts", ())}
+        if self.entry.account:
+            hosts = [urlsplit(f"//{address}").hostname or "" for address in addresses.values()]
+            require_hosts_in_cluster(self, self.entry.tls, hosts)
+        return addresses
 
     def _check_write_access(self, view: MongoView, primary: MongoMember) -> list[str]:
         """Return any errors in connecting to the primary as the writer would.

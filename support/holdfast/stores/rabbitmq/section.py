@@ -44,7 +44,7 @@ class RabbitMqSection(EndpointsSection):
     @classmethod
     def rejected_keys(cls) -> set[str]:
         """Add the CA of the management API, which holdfast reaches by IP address."""
-        return super().rejected_keys() | {"management_tls.authority", "management_tls.verify"}
+        return super().rejected_keys() | {"management_tls.authority"}
 
     @model_validator(mode="after")
     def _validate_keys(self) -> RabbitMqSection:
@@ -55,8 +55,8 @@ class RabbitMqSection(EndpointsSection):
             raise ValueError("set `service` to the Service through which applications connect")
         if not all(self.queues):
             raise ValueError("each entry of queues must be the name of a queue")
-        if self.management_tls and (key := self.management_tls.verification_key):
-            raise ValueError(f"remove `management_tls.{key}`: pods are reached by IP, which no certificate names")
+        if self.management_tls and self.management_tls.authority:
+            raise ValueError("remove `management_tls.authority`: pods are reached by IP, which no certificate names")
         return self
 
     @property
