@@ -13,6 +13,7 @@ from holdfast.journeys.customer import Customer
 from holdfast.journeys.step_text import parse_actions
 from holdfast.observer.agent.journeys.performer import ActionResult
 from holdfast.profiles import Profile
+from holdfast.scenario.platform.authority import WebsiteTrust
 from support.tests.controls.control import Control, fake, looked_at, thing
 
 _SITE = {"url": "http://shop.example.org", "actions": {"reads the small print": {"get": "/terms"}}}
@@ -23,6 +24,7 @@ def answered(**result_fields: Any) -> Any:
     """Return a customer and an action, for which the observer reports an `ActionResult` with the given fields."""
     observer = fake(ask=lambda *_: asdict(ActionResult({}, {}, {}, **result_fields)))
     system = fake(profile=PROFILE, website=fake(base=_SITE["url"]), observer=observer)
+    system.trust = WebsiteTrust(system)
     return Customer(system, PROFILE.site.actions), parse_actions(PROFILE, "reads the small print")[1]
 
 

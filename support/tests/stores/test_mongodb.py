@@ -114,6 +114,7 @@ def test_a_server_that_is_too_old_is_rejected_and_not_reported_as_down():
     observer = SimpleNamespace(ask_store=lambda *_, **__: {"members": [{"error": error, "code": 0}]})
     pods = [replace(member("a").pod, ip="10.0.0.1")]
     workload = SimpleNamespace(name="orders", pods=lambda: pods, system=SimpleNamespace(observer=observer))
+    workload.entry = section()
     with raises_explained(AccessDenied, remedy=r"4\.4 or later"):
         MongoMembers(workload, section()).fetch_view()
 

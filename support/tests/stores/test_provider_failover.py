@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import functools
 import itertools
+import shutil
 from pathlib import Path
 from typing import Any
 from unittest.mock import MagicMock
@@ -177,7 +178,13 @@ def test_a_restart_is_a_new_process_on_the_same_machine(after, is_restart):
 def test_a_restart_of_redis_is_no_failover(servers, tmp_path):
     servers.start(OLD, servers.port, AUTH_CONFIG)
     store = store_at(tmp_path, "redis", servers.port, password="passwords/right")
-    restart = functools.cache(lambda: (servers.kill(0), servers.start(OLD, servers.port, AUTH_CONFIG)))
+
+    @functools.cache
+    def restart() -> None:
+        servers.kill(0)
+        shutil.rmtree(servers.folder / f"{OLD}-{servers.port}")
+        servers.start(OLD, servers.port, AUTH_CONFIG)
+
     failover = fault(store, tmp_path, "true", before_poll=lambda _: restart())
     # In a real run, the checks before the command take this long.
     wait_until(lambda: SYSTEM_CLOCK.now() > failover.effect.before.seen_at + 3.5, "the time of the checks")
