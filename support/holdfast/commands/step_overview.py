@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import inspect
+from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Any
@@ -72,9 +73,12 @@ class StepOverview(StepCatalogue):
 
     def _by_definition(self, examples: Sequence[ExampleStep]) -> Iterator[tuple[Any, list[ExampleStep]]]:
         """Yield (definition, examples) for each definition that has examples."""
+        by_definition: defaultdict[int, list[ExampleStep]] = defaultdict(list)
+        for example in examples:
+            by_definition[id(example.definition)].append(example)
         for step_type in _STEP_TYPES:
             for definition in self.step_registry.steps[step_type]:
-                its_examples = [example for example in examples if example.definition is definition]
+                its_examples = by_definition[id(definition)]
                 if vocabulary.owners_of(definition.location.filename) != [] and not current_pattern_of(definition):
                     its_examples = [*self._written_examples(definition), *its_examples]
                 if its_examples:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Any
 
@@ -10,9 +9,7 @@ from holdfast.base.errors import Unknown
 from holdfast.journeys import script, step_text
 from holdfast.journeys.customer import SharedCustomerState, missing_value_message
 from holdfast.journeys.script import IdAllocator, Script, Step
-from holdfast.profiles import Profile
-
-_TARGETS_FIRST_WEBSITE = re.compile(r"\bthe website\b|^a (new version|version with .*) is (released|deployed)$")
+from holdfast.profiles import Profile, sentences
 
 
 def find_step_errors(profile: Profile, steps: Iterable[tuple[Any, Any]]) -> Iterator[str]:
@@ -26,6 +23,7 @@ def find_step_errors(profile: Profile, steps: Iterable[tuple[Any, Any]]) -> Iter
         arguments = {argument.name: argument.value for argument in match.arguments}
         customer = step_text.parse_customer_name(arguments["who"])
         try:
+            _require_one_website(profile, arguments["action"])
             site_name, calls = step_text.parse_actions(profile, arguments["action"])
             actions = profile.web[site_name].actions
             rows = step_text.parse_table_rows(step.table, actions, calls)
@@ -67,31 +65,14 @@ def _trace_placeholders(journey: Script, shared: set[str], private: set[str]) ->
         yield from dict.fromkeys(missing)
 
 
-def find_wrong_website_faults(
-    profile: Profile, steps: Sequence[tuple[Any, Any]], other_steps: Iterable[Any]
-) -> Iterator[str]:
-    """Yield an error message for each When step that would break the first website while traffic goes to another.
-
-    `steps` holds the scenario's journey steps, each paired with its behave match.
-    """
-    traffic_texts: list[str] = []
-    for step, match in steps:
-        if _is_traffic(step):
-            traffic_texts.extend(argument.value for argument in match.arguments if argument.name == "action")
-    try:
-        site_name = step_text.parse_actions(profile, traffic_texts[0])[0] if traffic_texts else ""
-    except Unknown:  # `find_step_errors` reports this
-        return
-    workloads = profile.web[site_name].workloads if site_name else ()
-    if not (workloads and profile.site.workloads) or set(workloads) & set(profile.site.workloads):
-        return
-    first_site = next(iter(profile.web))
-    for step in other_steps:
-        if step.step_type == "when" and _TARGETS_FIRST_WEBSITE.search(step.name):
-            yield (
-                f'{step.location}: "{step.name}" means the first website, "{first_site}", but the customers use '
-                f'"{site_name}". Put that first under `web`, or name the workload, as in "the {workloads[-1]}".'
-            )
+def _require_one_website(profile: Profile, text: str) -> None:
+    """Raise Unknown if several websites define the actions in a step's text."""
+    names = [name for name, site in profile.web.items() if sentences.match_actions(text, list(site.actions))]
+    if len(names) > 1:
+        raise Unknown(
+            f'"{text}" is ambiguous, because it is an action of several websites: {", ".join(names)}. '
+            f"Give the actions different names, or put the feature in a folder such as features/web/{names[0]}/"
+        )
 
 
 def _is_traffic(step: Any) -> bool:

@@ -37,8 +37,6 @@ def why_cannot_run(reading: Reading, profile: Profile) -> str:
 
 def _why_part_is_unfit(values: Mapping[str, Any], profile: Profile) -> str:
     part = values["part"]
-    if part == WEBSITE and len(profile.web) > 1:
-        return f"is ambiguous, because the profile has several websites: {', '.join(profile.web)}. Name a workload."
     if "pods" not in values and "min_pods" not in values:
         return ""
     if values.get("min_pods") == 0:

@@ -1,7 +1,8 @@
 """Finds the targets of each feature. A feature runs for every profile that lists its folder under `promises`.
 
-If the folder is named after a section of the profile, the feature runs for every entry in that section. A user's own
-feature runs for every profile, unless its folder belongs to a shipped system or some profile lists it.
+If the folder is named after a section of the profile, the feature runs for every entry in that section, or only for
+the website after which its subfolder is named. A user's own feature runs for every profile, unless its folder
+belongs to a shipped system or some profile lists it.
 """
 
 from __future__ import annotations
@@ -114,7 +115,7 @@ def targets_of_file(file: str, profiles: Mapping[str, Profile], tags: Collection
     else:
         targets = []
         for name, profile in applicable.items():
-            for entry in profile.section(folder):
+            for entry in entries_tested_by(file, profile, profiles.values()):
                 targets.append(target_of_entry(profiles, name, entry))
     if _PER_STORE_TAG in tags:
         targets = list(chain.from_iterable(_with_each_store(target, profiles) for target in targets))
@@ -128,6 +129,18 @@ def targets_of_file(file: str, profiles: Mapping[str, Profile], tags: Collection
             skip_reason=f"{folder} is not tested: no profile of this run {requirement}", unpromised_folder=folder
         )
     ]
+
+
+def entries_tested_by(file: str, profile: Profile, all_profiles: Iterable[Profile]) -> list[str]:
+    """Return the stores or websites for which a file runs, if its folder is named after a section of the profile."""
+    folder = system_of(file)
+    entries = list(profile.section(folder))
+    if folder != "web" or not is_user_feature(file):
+        return entries
+    subfolder = Path(Path(file).absolute().parent.as_posix().rpartition("/features/web/")[2])
+    websites = chain.from_iterable(other.web for other in all_profiles)
+    named = [name for name in websites if subfolder.is_relative_to(name)]
+    return [name for name in entries if name in named] if named else entries
 
 
 def target_of_entry(profiles: Mapping[str, Profile], profile: str, entry: str) -> FeatureTarget:

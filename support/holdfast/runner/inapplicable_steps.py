@@ -6,12 +6,11 @@ import re
 import sys
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
-from functools import cache, partial
+from functools import cache, cached_property, partial
 from itertools import product
 from pathlib import Path
 from typing import Any
 
-from behave.model import Step
 from behave.step_registry import StepRegistry
 
 from holdfast.base.paths import is_user_feature, resolved_source_file
@@ -24,7 +23,7 @@ from holdfast.profiles.systems import SYSTEMS, systems_in
 from holdfast.report.labels import system_of
 from holdfast.runner import vocabulary
 from holdfast.runner.basic_steps import find_unopened_pages, why_cannot_run
-from holdfast.runner.feature_targets import ANY_STORE, runs_for
+from holdfast.runner.feature_targets import ANY_STORE, entries_tested_by, runs_for
 from holdfast.runner.own_steps import (
     has_no_new_wording,
     is_defined_without_new_wordings,
@@ -36,12 +35,17 @@ from holdfast.runner.step_faults import undeclared_fault_errors
 from holdfast.runner.tags import needs
 from holdfast.runner.traffic_plan import find_missing_steps
 from holdfast.runner.vocabulary import StepScope
-from holdfast.runner.wording.reading import Reading
+from holdfast.runner.wording.reading import Reading, is_journey
 from holdfast.runner.wording.words import preferred_spelling
 from holdfast.scenario.injection.disturbances import why_out_of_range
 from holdfast.scenario.injection.victim import Victim, fault_words_in
 
 _PARAMETER = re.compile(r"\{(\w+):(\w+)\}")
+_NAMES_WEBSITE = re.compile(r"\bwebsite\b")
+_IMPLIES_WEBSITE = re.compile(
+    r"\b(customers?|opens the page|the application|background worker|jobs?|dependency|that it uses|name service)\b"
+    r"|^a (new version is|version with) "
+)
 
 
 def find_inapplicable_steps(scenarios: Sequence[Any], step_registry: StepRegistry) -> list[str]:
@@ -111,20 +115,19 @@ def _find_journey_errors(scenario: Any, targets: Sequence[_Target], step_registr
     profiles = [target.profile for target in targets if target.profile]
     if not step_text.all_action_names(vocabulary.registered_scope().profiles):
         return
-    action_steps, other_steps = [], []
+    action_steps = []
     for step in scenario.all_steps:
         definition = step_registry.find_step_definition(step)
         actions = (action for action in step_registry.steps[step.step_type] if ":SiteAction}" in action.pattern)
         match = next(filter(None, (action.match(step.name) for action in actions)), None)
         if not match or registry.is_new(Reading(definition, meaning_of(step))):
-            other_steps.append(Step(step.filename, step.line, step.keyword, step.step_type, meaning_of(step)))
-        elif ":SiteAction}" in definition.pattern:
+            continue
+        if ":SiteAction}" in definition.pattern:
             action_steps.append((step, match))
         elif not vocabulary.owners_of(definition.location.filename):  # a system's steps may overlap with its actions
             yield f'{step.location}: "{step.name}" is also a shipped step. Rename the action in your profile.'
     for profile in profiles:
         yield from validation.find_step_errors(profile, action_steps)
-        yield from validation.find_wrong_website_faults(profile, action_steps, other_steps)
 
 
 class _Target:
@@ -143,21 +146,36 @@ class _Target:
 
     def find_missing_part(self, step_name: str) -> str:
         """Return a noun such as "cache" or "website" that a step mentions and the profile lacks, or ""."""
-        if not (profile := self.profile):
+        if not self.profile:
             return ""
-        if any(map(profile.stores_used_by, profile.web.values())):  # the run substitutes each used store, even a queue
-            step_name = step_name.replace(ANY_STORE, "")
-        if profile.workloads:  # a workload "cache-warmer" needs no cache
-            step_name = whole_words(profile.workloads).sub("", step_name)
-        present: dict[str, object] = {noun: profile.section(noun) or noun in profile.entries for noun in profile.nouns}
-        present |= dict.fromkeys(("website", "application", "customers"), profile.web or profile.workloads)
-        mentioned = [noun for noun in present if whole_words([noun]).search(step_name)]
-        missing = [noun for noun in mentioned if not present[noun]]
+        step_name = self._without_other_names(step_name)
+        mentioned = [noun for noun in self._presence if whole_words([noun]).search(step_name)]
+        missing = [noun for noun in mentioned if not self._presence[noun]]
         # For "every database and cache", either of the two is enough.
         has_pair = any(" ".join(phrase) in step_name for phrase in product(mentioned, ("and", "or"), mentioned))
         if not missing or (has_pair and missing != mentioned):
             return ""
         return missing[0]
+
+    def _without_other_names(self, step_name: str) -> str:
+        """Remove the phrases that only seem to mention a part. A workload "cache-warmer" needs no cache."""
+        return self._other_names.sub("", step_name) if self._other_names else step_name
+
+    @cached_property
+    def _other_names(self) -> re.Pattern[str] | None:
+        assert self.profile
+        names = [name for name in self.profile.workloads if any(noun in name.lower() for noun in self._presence)]
+        if any(map(self.profile.stores_used_by, self.profile.web.values())):
+            names.append(ANY_STORE)  # the run substitutes each used store, even a queue
+        return whole_words(names) if names else None
+
+    @cached_property
+    def _presence(self) -> dict[str, bool]:
+        """Whether the profile has what each noun stands for."""
+        profile = self.profile
+        assert profile
+        present = {noun: bool(profile.section(noun)) or noun in profile.entries for noun in profile.nouns}
+        return present | dict.fromkeys(("website", "application", "customers"), bool(profile.web or profile.workloads))
 
 
 def _find_targets(selected_profiles: Mapping[str, Profile], file: str) -> list[_Target]:
@@ -178,9 +196,8 @@ def _find_targets(selected_profiles: Mapping[str, Profile], file: str) -> list[_
     for name, profile in profiles.items():
         title = f"the profile {Path(name).name}"
         if profile.runs_per_entry(folder):
-            targets += [
-                _Target(f"{entry} of {title}", (), narrow_profile(profile, entry)) for entry in profile.section(folder)
-            ]
+            for entry in entries_tested_by(file, profile, profiles.values()):
+                targets.append(_Target(f"{entry} of {title}", (), narrow_profile(profile, entry)))
         else:
             targets.append(_Target(title, [system.name for system in systems_in(profile.promises)], profile))
     systems: list[str] | None = None
@@ -210,6 +227,8 @@ class _StepChecker:
             if not reason and (ambiguity := _why_store_is_ambiguous(reading, target)):
                 is_released = is_defined_without_new_wordings(step, registry)
                 reason = ambiguity if is_user_feature(step.filename) and not is_released else ""
+            if not reason and is_user_feature(step.filename):
+                reason = _why_website_is_ambiguous(reading, target)
             if reason:
                 yield f'{step.location}: "{step.name}" {reason}'
 
@@ -252,6 +271,27 @@ class _StepChecker:
         if is_general and not has_quotation and (noun := target.find_missing_part(reading.text)):
             return f"refers to the {noun}, which {target.title} does not have. {_missing_part_hint(target)}"
         return ""
+
+
+def _why_website_is_ambiguous(reading: Reading, target: _Target) -> str:
+    """Return how to choose a website if a shared step is about one and the profile has several, and otherwise ""."""
+    profile, definition = target.profile, reading.definition
+    if not profile or len(profile.web) < 2 or is_journey(definition):
+        return ""
+    if vocabulary.owners_of(definition.location.filename) != []:
+        return ""
+    text = re.sub(r'"[^"]*"', "", reading.text)
+    if names := set(profile.entries) - {"website", "application"}:  # a workload may be called "jobs"
+        text = whole_words(names).sub("", text)
+    # A system brings its own customers and releases. A Then step judges the traffic that the scenario has started.
+    is_implied = not target.systems and definition.step_type != "then" and _IMPLIES_WEBSITE.search(text)
+    if not (is_implied or _NAMES_WEBSITE.search(text)):
+        return ""
+    return (
+        f"is ambiguous, because the profile has several websites: {', '.join(profile.web)}. To test one, put the "
+        f"feature in a folder of its name, such as features/web/{next(iter(profile.web))}/. "
+        "In features/web/, it runs for each."
+    )
 
 
 def _why_store_is_ambiguous(reading: Reading, target: _Target) -> str:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
@@ -65,10 +65,10 @@ def unchecked_examples() -> Iterator[ExampleStep]:
     """Yield examples of every current step definition, including those that name something that a profile lacks."""
     scope = vocabulary.registered_scope()
     profiles = scope.chosen_profiles or scope.profiles
-    names = registry.translator.names if scope.chosen_profiles else set()
+    names = frozenset(registry.translator.names if scope.chosen_profiles else ())
     words: dict[str, Mapping[str, Any]] = dict(vocabulary.phrases_by_type())
     words["Victim"] = {name: victim for name, victim in words["Victim"].items() if not _is_redundant(name, profiles)}
-    words["SiteAction"] = dict.fromkeys(map(_example_action, step_text.all_action_names(profiles)))
+    words["SiteAction"] = dict.fromkeys(action_examples(profiles))
     offers = _Offers(profiles)
     for step_type, definitions in registry.steps.items():
         for definition in definitions:
@@ -88,6 +88,11 @@ def unchecked_examples() -> Iterator[ExampleStep]:
                     yield example
 
 
+def action_examples(profiles: Sequence[Profile]) -> list[str]:
+    """Return a text that matches each action of these profiles."""
+    return list(map(_example_action, step_text.all_action_names(profiles)))
+
+
 def with_sample_values(pattern: str) -> str:
     """Return a pattern with a value for each of its durations, percentages and counts. Other parameters stay."""
     return PARAMETER.sub(lambda parameter: _SAMPLES.get(parameter[2], parameter[0]), pattern)
@@ -103,10 +108,10 @@ def _parameter_values(
     for name, type_name in PARAMETER.findall(pattern):
         longer: list[dict[str, str]] = []
         for values in combinations:
-            choices = list(words.get(type_name, ()))
+            choices: Iterable[str] = words.get(type_name, ())
             victim = words["Victim"].get(values.get("victim", ""))
             if type_name == "Part":  # workloads first: most of these steps are about them
-                choices.sort(key=lambda part: not any(part in profile.workloads for profile in profiles))
+                choices = sorted(choices, key=lambda part: not any(part in profile.workloads for profile in profiles))
             elif victim and type_name == "Loss":
                 choices = list(victim.losses)
             elif victim and type_name == "Trouble":

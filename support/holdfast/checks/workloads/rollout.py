@@ -121,7 +121,8 @@ def workloads_to_release(system: Installation, workload: str = "") -> list[str]:
     """Return the names of the workloads that `release` rolls out, in that order."""
     if system.version_setting and not system.is_website:
         return [workload or system.application]
-    return [workload] if workload and not system.subject else list(reversed(system.website_workloads))
+    is_whole_website = not workload or (workload == "website" and system.subject)  # a workload may have that name
+    return list(reversed(system.website_workloads)) if is_whole_website else [workload]
 
 
 def release_defect(world: World, defect: str) -> Release:

@@ -13,7 +13,7 @@ from holdfast.runner.wording.table import read_table
 from holdfast.runner.wording.tokens import Tokens, tokenize
 
 _WEBSITE = "website"
-_PART_PHRASES = (_WEBSITE, "service", "nickname", "workload", "backend", "sentinel")
+_PART_PHRASES = (_WEBSITE, "service", "workload", "backend", "sentinel", "record")
 _STORE_PHRASES = ("store", "external store", "server", "named server", "unnamed store", "store entry")
 
 
@@ -43,12 +43,17 @@ def profile_phrases(profiles: Sequence[Profile]) -> dict[str, ProfilePhrase]:
     phrases[_WEBSITE].add(_WEBSITE, website_words, implied=True)
     phrases["service"].add(_WEBSITE, website_words)
     for profile in profiles:
+        whole_websites = {
+            *profile.web,
+            *(site.workloads[0] for site in profile.web.values() if len(site.workloads) == 1),
+        }
         for name in profile.workloads:
             phrases["workload"].add(name, _name_wordings(name), implied=True)
-            if not any(name == key or list(site.workloads) == [name] for key, site in profile.web.items()):
+            if name not in whole_websites:
                 phrases["backend"].add(name, _name_wordings(name))
         for name in profile.section(CACHE):
             phrases["sentinel"].add(f"{name} watcher", sorted(set(read_table("synonyms")["sentinel"]) - entries))
+        phrases["record"].add("record", _record_words(profile))
         if len(sites) == 1:  # otherwise "the website" might not be the site that the author names
             _add_only_website(phrases, profile, entries, website_words)
     for noun, name, wordings in _store_wordings(profiles, entries | sites):
@@ -69,7 +74,7 @@ def profile_phrases(profiles: Sequence[Profile]) -> dict[str, ProfilePhrase]:
 def reserved_words(profiles: Sequence[Profile]) -> frozenset[str]:
     """Return the words that mean something, so that the grammar must not accept them as just any word."""
     table = read_table("synonyms")
-    words = {*table["reserved"], *table["negations"], *chain.from_iterable(table["names"].values())}
+    words = {*table["reserved"], *chain.from_iterable(table["names"].values())}
     for profile in profiles:
         words.update(profile.entries, profile.stores, map(short_site_name, profile.web))
     return frozenset(word.lower() for word in words)
@@ -94,8 +99,15 @@ def _add_only_website(phrases: dict[str, ProfilePhrase], profile: Profile, entri
         if len(site.workloads) == 1:
             phrases["service"].add(_WEBSITE, _name_wordings(site.workloads[0], nouns))
             phrases[_WEBSITE].add(_WEBSITE, [f"{site.workloads[0]} site", f"{site.workloads[0]} website"])
-        for phrase in ("service", "nickname"):
-            phrases[phrase].add(_WEBSITE, [word for word in table["nicknames"] if word not in taken])
+
+
+def _record_words(profile: Profile) -> Iterator[str]:
+    """Yield "bookmark" and "bookmarks" for an action "saves a bookmark" whose write is read back."""
+    for site in profile.web.values():
+        for name, action in site.actions.items():
+            if action.confirmed_by:
+                noun = name.rpartition(" ")[2].removesuffix("(s)")
+                yield from (noun, f"{noun}s")
 
 
 def _counted_phrases(phrases: dict[str, ProfilePhrase], profiles: Sequence[Profile]) -> dict[str, ProfilePhrase]:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from dataclasses import dataclass
+from functools import cached_property
 from itertools import chain
 from typing import Any
 
@@ -13,14 +14,14 @@ PARAMETER = re.compile(r"\{(\w+)(?::(\w+))?\}")  # in a step's pattern; the grou
 _TARGET_TYPES = ("Victim", "Part", "Complete", "Load", "Role")
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(frozen=True)
 class Reading:
     """A step definition, and a text that it matches."""
 
     definition: Any
     text: str
 
-    @property
+    @cached_property
     def arguments(self) -> list[Any]:
         """The arguments that behave finds in the text."""
         return list(self.definition.match(self.text).arguments or ())

@@ -67,9 +67,10 @@ words:
 #   <target>         any wording of the phrase "target"; in the key, what that wording means
 #
 # A step that fits two keys is ambiguous, and is rejected. A key that ends in ? is only suggested, and never run.
+# It must check at least as much as its wordings say. To that end it may have two steps, on two lines.
 #
 # Built in: <duration>, <percent>, <rest> (100 % minus a percentage), <percentile> (p95), <count>, <status> (200),
-# <quote>, <path> (in quotes), <word> (any word; only for suggestions) and <plain word> (see `reserved`).
+# <quote>, <path> (in quotes), <word> (any word; only for suggestions) and <plain word> (a name; see `reserved`).
 
 # These are replaced first, so the lines below need only the key.
 forms:
@@ -97,13 +98,13 @@ fillers:
     without human intervention, verify that, check that, i verify that, i check that,
   ]
 
-# A <plain word> is any word but these, a number, a negation, an adverb in -ly, or a name from below or the profile.
+# A <plain word> is any word but these, a number, an adverb in -ly, or a name from below or the profile.
 reserved: [
   a, the, is, has, can, keep, keeps, and, or, but, while, when, until, unless, if, without, with, as, for, from, in, on,
   at, to, of, over, via, after, before, during, per, only, all, every, each, few, half, once, twice, fast, hard,
   neither, stop, stopped, finished, done, dozens, hundreds, thousands, millions, data, records, rows, keys, messages,
   replica, replicas, primary, error, errors, offline, many, cached, uncached, stale,
-  i, we, he, she, it, they, somebody, someone,
+  i, we, he, she, it, they, somebody, someone, no, not, never, none, nothing, nobody, cannot, zero,
 ]
 
 numbers: {
@@ -116,7 +117,8 @@ numbers: {
 # <server> (a store, as in "one cache server"). <named server> is one of several stores of a kind, <unnamed store> is
 # any other, and <store entry> is either, for the steps that take a name without quotes. A <backend> is a workload
 # that is not a whole website. <counted part> ("two checkout"), <counted server> and <pair> (a part with two pods) match
-# only if the profile has that number of replicas. <sentinel> is the Sentinel of a Redis store.
+# only if the profile has that number of replicas. <sentinel> is the Sentinel of a Redis store. A <record> is what an
+# action writes and reads back, such as "bookmarks".
 names:
   website: [website, site, web site, app, web app, application, web application, web, service, shop]
   database: [database, db]
@@ -131,12 +133,6 @@ names:
 
 sentinel: [sentinel, sentinels, redis sentinel, redis sentinels]
 
-# A <nickname> means the profile's only website. It is a <service>, but is too vague to name the pods for a fault.
-nicknames: [
-  blog, forum, issue tracker, marketplace, online shop, online store, portal, store, storefront, tracker, webapp,
-  webshop, web shop, web ui, wiki,
-]
-
 phrases:
   the: "[the | our | my]"
   a: a/one/1 [single | random]
@@ -147,12 +143,10 @@ phrases:
   # People, and what they do
   we: we/I/somebody/someone/kubernetes/ops [has] | a/the/our operator/admin/engineer/developer/team [has]
   customers: |
-    [end] user~ | customer~/visitor~/shopper~/buyer~/guest~/subscriber~/reader~/viewer~/player~/people
-    colleague~/coworker~/employee~/staff/developer~/devs/engineer~/editor~/author~/contributor~/analyst~/manager~
-    student~/teacher~/patient~/tester~/everyone/everybody | team~ [member~]
+    [end] user~ | customer~/visitor~/shopper~/buyer~/guest~/reader~/viewer~/people/everyone/everybody
+    colleague~/coworker~/employee~/staff | team~ [member~]
   users: <the> (<customers> | client~)
   anybody: "[some | several | a] <users> | we/I/he/she/they/somebody/someone"
-  any group: <anybody> | [the | our | some] <plain word>
   nobody: nobody | (no | none of | not a single) <users>
   person:
     # Each has a session: "the alice" is the Alice of a journey's step.
@@ -163,10 +157,8 @@ phrases:
   go on: keep~ [on] | continue~ [to] | carry/carries on | go/goes on
   browse: browse~/visit~/view~/read~/surf~/explore~/navigate~ | look~ at/through | click~ around/through
   open: open~/visit~/load~/request~/view~/fetch~/access~/get~ | go/goes/navigate~/browse~ to
-  things: "[the | their | our | some | a] [<service>] <plain word> [<plain word>]"
   on the website: on/in/to/of/against/at <the> <service>
   home page: <the> [<service>] (homepage | home/front/start/landing/main page) [of <the> <service>]
-  the site: <the> <service> | <home page>
   the page: (it | [the] (page | response [body] | body)) [still]
   contain: contain~/mention~/show~/say~/include~/display~/has
   the text: "[the text/word/words]"
@@ -180,7 +172,7 @@ phrases:
   node: "[kubernetes | worker] node/machine/host"
   replica: "[read] replica/standby/secondary/follower/slave"
   replicas: "[read] replicas/standbys/secondaries/followers/slaves"
-  hosting: of | with | [that | which] [is] run~/host~/hold~/carrying/carries
+  hosting: with | [that | which] [is] run~/host~/hold~/carrying/carries
 
   # Requests and limits
   requests: "[the] ([<users> | http | web | page] request~ | visit~ | page load~/view~ | page~) [<on the website>]"
@@ -250,7 +242,6 @@ phrases:
 
   checked part:
     <part>: <part>
-    <nickname>: <nickname>
     <store entry>: <store entry>
 
   its pods:
@@ -263,7 +254,8 @@ phrases:
   state:
     the <checked part> is healthy: <the> <checked part> (is [fully] healthy/ready | is running) [again]
     the <its pods> is healthy: <its pods> (is [all] healthy/ready | <is running>)
-    the <part> is healthy?: (everything | <all> (<pod> | <pods>) | the system/cluster) (<is healthy> | <is running>)
+    the whole system is healthy?: |
+      (everything | <all> (<pod> | <pods>) | the system/cluster) (<is healthy> | <is running>)
     <pod count>: <pod count>
 
   pod count:
@@ -277,7 +269,7 @@ phrases:
       there is <count> [ready | running | healthy] <checked part> (<pod> | <pods>) [ready | running] [again]
     # A store's "2 replicas" may or may not include its primary.
     the <part> has <count> ready pods: <the> <part> <has again> [exactly | all | its] <count> <ready replicas> [again]
-    the <store entry> has <count> ready pods?: <the> <store entry> <has again> <count> [<word>] replicas/nodes/members
+    the <store entry> has <count> ready pods?: <the> <store entry> <has again> <count> replicas/nodes/members
 
   # Where the store is left out, the step has one reading for each kind of store in the profile.
   the primary:
@@ -295,9 +287,7 @@ phrases:
       <one of> (<pods> | replicas) of <the> <part>
     a pod of the <website>: <a> <website> server
     a pod of the <counted part>: <one of> <counted part> (<pods> | replicas | servers)
-    a pod of the <part>?: |
-      <a> [<word>] <pod> | <a> <part> server | <one of> [<word>] [<word>] <pods>
-      <word> <part> <pods> | <word> <pods> of <the> <part>
+    a pod of the <part>?: <a> <pod> | <a> <part> server/node | <one of> [<count>] [<part>] <pods>
 
   all pods:
     every pod of the <part>: |
@@ -320,6 +310,7 @@ phrases:
 
   pod target:
     <the primary>: <the primary>
+    <the primary>?: <the primary> <node>
     <one pod>: <one pod>
     <all pods>: <all pods>
     the new primary <server>: the new <primary> [<server>] | the new <server> <primary>
@@ -342,7 +333,6 @@ phrases:
     one <counted server>: <one of> <counted server> (<pods> | servers | members)
     one <server>?: |
       <a> <server> node | <a> node of <the> <server> | <one of> <server> nodes
-      two/2/three/3/some <server> (<pods> | servers | members | nodes)
     a pod of the <sentinel>: <a> <sentinel> [<pod>] | <one of> <sentinel> [<pods>]
     every pod of the <sentinel>: <all> <sentinel> [<pod> | <pods>]
     one queue server: <one of> brokers
@@ -354,13 +344,13 @@ phrases:
 
   a node:
     the node of <the primary>: |
-      the <node> <hosting> <the primary>
+      the <node> (of | <hosting>) <the primary>
       the <node> (where | on which) <the primary> [is] run~
-      <the primary> <node>
     a node with a pod of the <service>: |
-      (<a> | the) <node> <hosting> (<the> <service> | <a> <service> <pod> | <a> <pod> of <the> <service>)
-      <a> <service> <node>
-    a node with a pod of the website?: (<a> | the) <node> [<hosting> (<one pod> | <the> <part>)]
+      (<a> | the) <node> (<hosting> <the> <service> | (of | <hosting>) <a> (<service> <pod> | <pod> of <the> <service>))
+    # "The primary node" or "a web node" is often a member or a pod, and not the Kubernetes node below it.
+    the node of <the primary>?: <the primary> <node>
+    a node with a pod of the website?: (<a> | the) <node> [of <the> <service>] | <a> <service> <node>
 
   goes down: "[has] (fail~ | die~ | go~/went/gone down/offline/away) | (is | become~) down/lost/unavailable"
   fault:
@@ -373,7 +363,6 @@ phrases:
       <is> (gracefully terminated/stopped | terminated/stopped gracefully)
       <goes down> | <is> terminated
     runs out of memory: run~ out of memory | <is> (oom-killed/oomkilled | oom killed)
-    crashes?: run~ out of memory | <is> (oom-killed/oomkilled | oom killed)
     is starved of CPU <for>: (<is> starved of/for cpu | run~ out of cpu) <for>
     is shut down?: <is> stopped/evicted/removed/replaced | stops
     is restarted?: "[<is>] reboot~/bounce~"
@@ -420,17 +409,16 @@ phrases:
     <pod> | <pods> | <node> | <primary> | <replica> | <replicas> | <errors> | <causes fault> | <deploy> | <status>
     database | cache | backup | row~ | wait~ | notice~ | scale~ | (use~ | browse~) <the> <service>
   actor: "[a | the] [<word>] <customers> | I/they/he/she/somebody/someone"
+  about a command: (run~/ran/execute~ <quote>) | command | helm/kubectl
+  about a rate: (<count> | hundreds/thousands of) <customers> | per/every/each [<count>] second~/minute~
 
 given:
   customers are looking at pages: |
-    [some] <users> <keep> <browse> [<the site> | pages] [<always>]
-    <users> browse/read/view <things> [<on the website>] [<always>]
-    <anybody> <is busy> <browse> [<things>] [<always>]
-    <any group> <is busy> (browse~ [<things>] | <browse> ([<things>] <on the website> | <the site>)) [<always>]
-    <any group> <is busy> open~/load~/refresh~/reload~/request~ (<the site> | pages [<on the website>]) [<always>]
-    there is <users> <browse> [<the site>]
+    <anybody> <keep> (browse~/surf~ | <browse> (<the> <service> | pages [<on the website>])) [<always>]
+    <anybody> <is busy> open~/load~/refresh~/reload~/request~ (<the> <service> | pages [<on the website>]) [<always>]
+    there is <users> (browse~/surf~ | <browse> <the> <service>)
   customers are using the website: |
-    <any group> <keep> (use~ | access~ | hit~ | [active] on | work~ in/on/with) <the> <service> [<always>]
+    <anybody> <keep> (use~ | access~ | hit~ | [active] on | work~ in/on/with) <the> <service> [<always>]
     <the> <service> [is] (receive~/get~/serve~/handle~/take~/has | under) <traffic>
     <the> <service> is (in use | used [by <users>] | serving <users>)
     [there is] <traffic> [[is] flowing/running/going] [<on the website> | [is] hit~ <the> <service>]
@@ -439,14 +427,8 @@ given:
   <state>: <state>
   the <checked part> is healthy: |
     <the> <checked part> (<is running> | is available/online) | a healthy/running <checked part>
-  customers are looking at pages?: |
-    (<count> | many | lots/hundreds/thousands of) [<word>] <users> <keep> <browse> [<the site> | <things>]
   several customers have signed in: "[some | several] <users> is/has signed/logged in"
   customers are saving data?: <users> <keep> read~ and write~ [data]
-  customers are using the website?: |
-    (<count> | many | lots/hundreds/thousands of) [<word>] <users> <keep> use~/on <the> <service>
-    <word> requests per second [is sent] [to <the> <service>]
-    <users> is/keep~ <plain word> [<word>] [<word>] [<on the website>]
   customers are saving data: <users> [is | keep~] [<always>] write~/save~ data [<always>]
   data is being saved in the <store> all the time: |
     [new] <records> is/keep~ [<always>] [being] <written> [<always>] [to/in/into <the> <store>] [<always>]
@@ -456,9 +438,6 @@ given:
     we/I <keep> <write> [[new] <records>] [<always>]
     writes is [<always>] going/sent/flowing to <the> <store>
     [there is] [a] [steady | constant | continuous] ([stream of] writes | write load/traffic) to/on <the> <store>
-  data is being saved in the <store> all the time?: |
-    (<the> <service> | <anybody>) <keep> write~/save~/store~ [<word>] to/in/into <the> <store>
-    <word> is [<always>] written/saved/stored/inserted to/in/into <the> <store> [<always>]
   messages are being sent to the <store> all the time: |
     messages is [<always>] [being] sent/published to/on <the> <store> [<always>]
     (<we> | [a] producer~/publisher~) <keep> (send~ messages | publish~ [messages]) to/on <the> <store> [<always>]
@@ -475,7 +454,6 @@ when:
   <pod target> is shut down: |
     <pod target> <is> [gracefully] deleted [gracefully] | <we> [gracefully] delete~ <pod target>
   <all pods> is shut down: <all pods> <is> deleted (at once | at the same time)
-  <whole target> is shut down?: <whole target> <is> deleted | <we> delete~ <whole target>
   <target> is shut down?: <target> receive~/get~ [a] sigterm
   <target> crashes?: <target> receive~/get~ [a] sigkill
   <target> crashes: <target> container/process crash~
@@ -492,6 +470,8 @@ when:
   <a node> is drained: (<a node> <is> drained | <we> drain~ <a node>) [for maintenance] | <a node> <goes down>
   <a node> loses its power?: <a node> (crash~ | <is> killed | [<is>] reboot~/restart~)
   <a node> is cut off from the network <for>: <a node> <is cut off> <for>
+  <the primary> is cut off from the network <for>: <the primary> <node> <is cut off> <for>
+  the node of <the primary> is cut off from the network <for>: <the primary> <node> <is cut off> <for>
   a new version is deployed: |
     <we> <deploy> [<version>] | <version> <is> <deploy>
     <we> [start~ | perform~ | run~ | trigger~] <rolling update> | <rolling update> <happens>
@@ -504,7 +484,6 @@ when:
     <the> <part> [<is>] restart~ | <we> restart~ <the> <part>
     <we> <deploy> a new <part> version/release | <we> <deploy> <version> to <the> <part>
     <we> upgrade~/update~ <the> <part> to <version> | <the> <part> <is> upgraded/updated to <version>
-  a new version of the <nickname> is deployed?: <we> <deploy> [<version> of] <the> <nickname>
   a new version of the <part> is deployed?: |
     <we> upgrade~/update~ <the> <part> | <the> <part> <is> upgraded/updated
     (<the> <part> [<pods>] <is> restarted | <we> restart~ <the> <part> [<pods>]) (<word> by <word> | one at a time)
@@ -527,7 +506,6 @@ when:
   the <external store> is failed over by its provider?: <the> <external store> [<primary>] [<is>] fail~ over
   DNS does not respond <for>: "[the] dns (<hangs> | <goes down> | [is] not respond~/answer~) <for>"
   a rush of customers comes for <duration>: (there is a load/traffic spike | [the] load/traffic spike~) for <duration>
-  a rush of customers comes for <duration>?: "[the] load/traffic double~/triple~/increase~/grow~ for <duration>"
   <person> opens the website: <person> <open> <the> <service>
   <person> opens the page "/": <person> <open> <home page>
   <person> opens the page <path>: |
@@ -540,26 +518,22 @@ when:
 then:
   customers are served again <within>: |
     <the> <service> <is back> <within>
-    (<users> is served | <any group> can (use/reach/access/open | <browse>) <the> <service>) [again] <within>
-    <anybody> can <browse> [<things>] again <within>
+    (<users> is served | <anybody> can (use/reach/access/open | <browse>) <the> <service>) [again] <within>
+    <anybody> can browse again <within>
     <requests> <succeed> again <within>
-  customers are served again <within>?: |
-    (it | everything | the system/platform | <the> <service>) (<is back> | is back to normal) <within>
-    <the> <part> (reconnect~ [to <the> <store>] | return~ 200 [again]) <within>
+  customers are served again <within>?: (it <is back> | <the> <service> return~ 200 [again]) <within>
   customers are served again <within> after the failure has ended: |
     <the> <service> <is back> <within> after/of the fault/failure/partition/hang/freeze ([has] end~/heal~ | is over)
   the <part> is healthy again <within>: |
     <the> <part> (<is healthy> | is running again | has all [of] its <ready replicas> [back | again]) <within>
-  the <nickname> is healthy again <within>: <the> <nickname> <is healthy> <within>
   the <backend> is healthy again <within>: <the> <backend> (<recovers> | start~ again) <within>
   the <its pods> is healthy again <within>: <its pods> (<is healthy> | <recovers> | is running [again]) <within>
   <state>: <state>
   the website is healthy: <the> <service> (is up/available/reachable/online | is up and running | work~/respond~)
   <pod count> <within>: <pod count> <within>
-  the <part> is healthy again <within>?: |
-    <the> <part> <is back> <within>
-    (<all> | both | the | a) [new] [<part>] (<pod> | <pods>) (<is healthy> | <is back> | is running) <within>
-    (<all> | the) [<word>] (<pod> | <pods>) is replaced/recreated/rescheduled/restarted <within>
+  the <part> is healthy again <within>?: <the> <part> <is back> <within>
+  the whole system is healthy again <within>?: |
+    (everything | the system/platform | <all> (<pod> | <pods>)) (<is healthy> | <is back> | is running) <within>
   the <store entry> is healthy again <within>: <the> <store entry> <is healthy> <within>
   the queue accepts messages again <within>: |
     (publishing (resume~ | work~/succeed~ again) | producer~/publisher~ can publish/send [messages] again) <within>
@@ -581,7 +555,6 @@ then:
   the <store> has exactly one primary: (there is | <the> <store> has) only/exactly one <primary>
   the <store> is healthy again <within>?: |
     (it | the old/former <primary> | the <replica>) (rejoin~ | <is back>) [the cluster | as a <replica>] <within>
-    (the | <all>) [<store>] (<replica> | <replicas>) catch~/caught up <within>
   there was never more than one primary <server>: |
     there is (no (split brain | split-brain) | never (more than one <primary> [<server>] | two primaries))
   no data is lost: |
@@ -589,10 +562,8 @@ then:
     (there is no/zero data loss | no/zero data loss [occur~] | <data> is not/never lost) <meanwhile>
     (<we> | <users>) [has] (lose~/lost (no <data> | nothing) | not lose ([any] <data> | anything))
     ([<all>] <data> | everything <that was saved>) <is kept>
-  no customer was signed out?: no session~ <is> lost
-  no data is lost?: |
-    no [<word>] <word> <is> lost/missing | <all> [<word>] <word> is still there
-    [the] rpo is zero/0
+  no customer was signed out?: no session~ <is> lost | (<person> | he/she/they) <stays> signed/logged in
+  no data is lost?: no <record> <is> lost/missing | <all> <record> is still there | [the] rpo is zero/0
   the data that the <store> has confirmed is still there: |
     <the> <store> [has] (lose~/lost no | not lose/lost [any]) <data>
     no <data> <is> lost in/from <the> <store>
@@ -611,15 +582,9 @@ then:
     <the> <service> <go on> (work~/respond~/answer~ | serve~ [<load> | pages | <users>]) [without <errors>] <meanwhile>
     <error rate> <stays> [at] (zero | 0 [%])
   no requests fail?: |
-    <the> <service> is (not affected | unaffected)
-    (<users> not | <nobody>) notice~ [anything | a thing] | <users> (notice~ nothing | is (not affected | unaffected))
-    <users> can still <word> [<word>] [<word>]
-    reads/writes (<go on> [work~/succeed~] | still work~) [without <errors>] | no read~/write~ <fail>
-    <the> <store> (still | <go on>) accept~/take~ writes/messages | <the> <store> stay~/remain~ up/available/writable
-    [there is | <anybody> <see>] no (5xx | <status> | server) [error~ | response~] | <all> [<word>] requests complete~
-  at most 1 % of requests fail?: (<at most> | <below>) <word> <requests> <fail>
+    [there is | <anybody> <see>] no (5xx | <status> | server) [error~ | response~] | <all> requests complete~
   everything that was confirmed to customers is stored exactly once?: |
-    <all> [<word>] <word> is saved/stored [exactly once] | no <word> is (duplicated | saved/stored twice)
+    <all> <record> is saved/stored [exactly once] | no <record> is (duplicated | saved/stored twice)
   the queue delivers every accepted message at least once: |
     no [confirmed | acknowledged | accepted] message~ <is> lost | there is no message loss
     <all> [confirmed | acknowledged | accepted] message~ is delivered [at least once]
@@ -647,18 +612,15 @@ then:
     [the] (<percentile> [[of] [the] <latency>] | <latency> <percentile>) (<stays> <below> | <stays at most>) <duration>
   <percent> of the served customers waited at most <duration>: |
     [at least] <percent> of [the] (successful requests | responses) take~/took/is (<below> | <at most>) <duration>
-  # That step leaves out the requests that fail, so it promises less than these wordings do.
-  <percent> of the served customers waited at most <duration>?: |
+  # That step leaves out the requests that fail, so it needs a second one to promise as much as these wordings.
+  "<percent> of the served customers waited at most <duration>\nno requests fail?": |
     [at least] <percent> of <requests> (<succeed> | complete~ | finish~ | is answered) within/in [<below>] <duration>
     [at least] <percent> of <requests> take~/took/is (<below> | <at most>) <duration>
-  95 % of the served customers waited at most <duration>?: |
+  "100 % of the served customers waited at most <duration>\nno requests fail?": |
     (<the> <service> | [<all>] <requests>) respond~/answer~/load~ within/in [<below>] <duration>
     [the] [average | mean] <latency> (<stays> <below> | <stays at most>) <duration>
-  100 % of the served customers waited at most <duration>?: |
     no (<requests> take~/took | <users> wait~) <above> <duration>
-  # That step judges only the requests that begin while a fault lasts, and a crash does not last.
-  no customer waited longer than <duration> for an answer?: |
-    no (<requests> take~/took | <users> wait~) <above> <duration>
+  browsers trust the website for at least <count> days?: the [tls] certificate is valid for [at least] <count> days
   the deployment is complete <within>: |
     the deployment/deploy/rollout/release/update ([is | has] complete~/finish~ | is done | succeed~) <within>
     the new version is (live | rolled out) <within>
@@ -671,7 +633,7 @@ then:
   the page loads: |
     <the page> (load~/open~ | is loaded/displayed/shown/served/successful) [fine | without <errors>]
     <anybody> <see> (the page | a successful response)
-  the page loads?: <the site> (load~ | is displayed/shown) | <anybody> <see> <the site>
+  the page loads?: (<the> <service> | <home page>) (load~ | is displayed/shown)
   the page loads <within>: <the page> (load~/open~/arrive~ | is loaded/displayed/shown/served) <within>
   the page loads <within>?: (it | the page | the home/front page | the homepage) load~/respond~/answer~ <within>
   the page loads within <duration>: <the page> take~/took (<below> | <at most>) <duration> to load
@@ -688,49 +650,25 @@ then:
 
 # ---- Suggestions ----
 
-# The first three that fit the profile are shown for a step that resembles no other.
-common:
-  given:
-    - users are browsing the website
-    - we keep writing to the database
-    - the website is healthy
-    - we keep writing to the cache
-    - messages are being published
-  when:
-    - a pod of the website is killed
-    - the primary database crashes
-    - a customer opens the page "/"
-    - the primary cache server crashes
-    - one queue server crashes
-  then:
-    - the website is back within 1 minute
-    - no requests fail
-    - no data is lost
-
-# These words only rank suggestions.
+# A suggestion must have each word of the step, or a related one, except for the unimportant ones.
 related:
-  fail: [error, failure, 5xx, turned]
+  fail: [error, failure]
   customer: [user, visitor, client, people]
   primary: [leader, master, leading]
   replica: [standby, secondary, follower, copy]
   pod: [instance, container]
   node: [machine, host]
   deploy: [release, rollout, deployment, upgrade, update, version]
-  wait: [latency, slow, fast, response, late, delay]
+  "no": [not, never, none, nothing, nobody, cannot, zero]
   lost: [lose, loss, missing]
   down: [downtime, outage, unavailable]
   again: [back, recover]
   website: [site, app]
   database: [db, postgres, postgresql, mysql, mongodb]
   cache: [redis, valkey]
-  sign: [logged, login, session]
+  sign: [logged]
   watcher: [sentinel]
-  rush: [spike, peak, load]
-  certificate: [tls, https, trust]
-unimportant: [a, the, is, has, of, to, in, on, for, that, it, its, and, we, at, than, there, with, no, not, within]
+  rush: [spike, peak]
+unimportant: [a, one, the, is, has, of, to, in, on, that, it, its, her, his, their, my, our, we, at, than, there, with]
 # A fault in every pod is suggested only for a step with one of these words.
 plurals: [all, every, each, both, whole, entire, pods, replicas]
-# These three tell a step that expects things to go well from its opposite.
-negations: [no, not, never, none, nothing, nobody, cannot, zero]
-limits: [below, under, less, fewer, most]
-harms: [fail, lost, down, longer, more, exceed, restart, crash, out, drop, stuck, refuse, wrong, duplicate]

@@ -10,9 +10,16 @@ from holdfast.runner.wording.table import read_table
 
 Tokens = tuple[str, ...]
 
+_MAX_WORDS = 50  # the longest wording in the table has about thirty
+_MAX_CHARACTERS = 2000
 _TOKEN = re.compile(r""""[^"]*"|'s\b|[<>]=?|(?:[\w.-]|(?<=\d),(?=\d))+|\S""")
 _QUOTE_OR_PATH = re.compile(r'["\u201c\u201e][^"\u201d]*["\u201d]?|(?<!\S)(/[^\s"]*(?<![.,]))')
 _WORD_BEFORE_UNIT = re.compile(r"(?<!\S)[a-z]+(?= (?:(?:millisecond|second|minute|hour)s?|percent)\b)")
+
+
+def is_too_long(text: str) -> bool:
+    """Return whether a step is too long to be a wording of the table. Matching it would take quadratic time."""
+    return len(text) > _MAX_CHARACTERS or len(_TOKEN.findall(text)) > _MAX_WORDS
 
 
 def tokenize(text: str) -> Tokens:

@@ -12,7 +12,7 @@ from holdfast.runner.reading.spelling import spelling_variants
 from holdfast.runner.wording.names import profile_phrases, reserved_words
 from holdfast.runner.wording.reading import Reading
 from holdfast.runner.wording.sentences import ONLY_SUGGESTED, SentenceGrammar
-from holdfast.runner.wording.tokens import tokenize
+from holdfast.runner.wording.tokens import is_too_long, tokenize
 from holdfast.runner.wording.words import rewordings
 
 _MAX_REWORDINGS = 300  # enough for eight synonyms in one step; twenty would give 20,000
@@ -39,6 +39,8 @@ class Translator:
 
         A `shipped` feature must mean the same for every profile, so only its single words are replaced.
         """
+        if is_too_long(text):
+            return []
         key = (step_type, text, shipped)
         if key not in self._cache:
             self._cache[key] = self._replace_words(step_type, text) if shipped else self._read(step_type, text)

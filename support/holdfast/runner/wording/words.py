@@ -13,8 +13,17 @@ _MAX_REPLACEMENTS = 5  # in one step; this bounds the search
 
 def preferred_spelling(text: str, names: Collection[str] = ()) -> str:
     """Return a step's text in the words that the shipped features use. Quoted text and these names are kept."""
-    preferred = read_table("synonyms")["preferred"] | {name: name for name in names}
-    return _phrase_pattern(preferred).sub(lambda match: preferred.get(match[0], match[0]), text)
+    pattern, preferred = _preferred_words(frozenset(names))
+    return pattern.sub(lambda match: preferred.get(match[0], match[0]), text)
+
+
+@cache
+def _preferred_words(names: frozenset[str]) -> tuple[re.Pattern[str], dict[str, str]]:
+    """Return the replacements with their pattern. A name that shares a word with one is replaced by itself."""
+    preferred = read_table("synonyms")["preferred"]
+    words = set(re.findall(r"\w+", " ".join(preferred)))
+    preferred = preferred | {name: name for name in names if not words.isdisjoint(re.findall(r"\w+", name))}
+    return _phrase_pattern(preferred), preferred
 
 
 def rewordings(text: str, names: Collection[str] = ()) -> Iterable[list[str]]:
