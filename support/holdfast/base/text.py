@@ -1,6 +1,8 @@
-"""Decodes the files that users write. They must be UTF-8, with or without a byte order mark."""
+"""Decodes the files that users write. They are UTF-8, or UTF-16 with a byte order mark, as PowerShell writes it."""
 
 from __future__ import annotations
+
+import webencodings
 
 
 class NotUtf8(Exception):
@@ -11,9 +13,16 @@ class NotUtf8(Exception):
         self.line = line
 
 
-def decode(data: bytes) -> str:
-    """Return the text of a user's file. Raises NotUtf8."""
+def decode(data: bytes, errors: str = "strict") -> str:
+    """Return the text of a user's file, without its byte order mark. Raises NotUtf8."""
     try:
-        return data.decode("utf-8-sig")
+        return str(webencodings.decode(data, "utf-8", errors)[0])
     except UnicodeDecodeError as error:
         raise NotUtf8(error.object.count(b"\n", 0, error.start) + 1) from error
+
+
+def encode_like(original: bytes, text: str) -> bytes:
+    """Return a file's new text in its original encoding, with the byte order mark if it had one."""
+    old_text, encoding = webencodings.decode(original, "utf-8", "strict")
+    mark = original.removesuffix(webencodings.encode(old_text, encoding))
+    return mark + bytes(webencodings.encode(text, encoding))

@@ -138,7 +138,7 @@ def read_first_bytes(file: Path, max_bytes: int) -> bytes:
 
 
 def decode_text(data: bytes) -> str:
-    """Return the text of a user's file. Raises UnreadableYaml if it is not UTF-8."""
+    """Return the text of a user's file. Raises UnreadableYaml for an unsupported encoding."""
     try:
         return decode(data)
     except NotUtf8 as error:

@@ -9,6 +9,7 @@ from pathlib import Path
 from typing import Any
 
 from holdfast.base import yaml_files
+from holdfast.base.text import decode
 from holdfast.profiles.variables import substitute_variables
 
 _MAX_BYTES = 64 * yaml_files.MEGABYTE  # searched within a second
@@ -32,7 +33,7 @@ def contexts_in(file: Path) -> list[str]:
         if not has_duplicate_key and (contexts := _contexts_in_yaml(substitute_variables(document.body)[0])):
             return contexts
     data = yaml_files.read_first_bytes(file, _MAX_BYTES)
-    return _contexts_in_text(data.decode("utf-8-sig", errors="replace"))
+    return _contexts_in_text(decode(data, errors="replace"))
 
 
 def _contexts_in_yaml(body: Any) -> list[str]:

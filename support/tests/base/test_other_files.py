@@ -50,7 +50,7 @@ def test_a_catalogue_error_names_the_file_and_the_mistake(tmp_path: Path, text: 
 
 def test_a_catalogue_is_text_and_may_have_notes(tmp_path: Path) -> None:
     (tmp_path / "web.yaml").write_text(
-        CATALOGUE + "  limit: 1.50\n  source: no\n  tests: null\n  owner: Ann\n---\n", "utf-8-sig"
+        CATALOGUE + "  limit: 1.50\n  source: no\n  tests: null\n  owner: Ann\n---\n", "utf-16"
     )
     (tmp_path / "._web.yaml").write_bytes(b"\0\5\26\7")  # as macOS leaves one on another file system
     assert [(promise.limit, promise.source, promise.tests) for promise in promises(tmp_path).values()] == [
@@ -61,7 +61,7 @@ def test_a_catalogue_is_text_and_may_have_notes(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("content", "context"),
     [
-        (KUBECONFIG.encode("utf-8-sig"), "shop"),
+        (KUBECONFIG.encode("utf-16"), "shop"),
         (f"{KUBECONFIG}---\n".encode(), "shop"),
         (KUBECONFIG.replace("verify: no", 'verify: "false"').encode(), "shop"),
         (KUBECONFIG.replace("01234", "!!binary MDEyMzQ=").encode(), "shop"),

@@ -1,4 +1,4 @@
-"""Every reader of users' files takes UTF-8, and rejects another encoding with the remedy."""
+"""Every reader of users' files takes UTF-8 or marked UTF-16, and rejects another encoding with the remedy."""
 
 from __future__ import annotations
 
@@ -32,19 +32,19 @@ def _workspace(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("HOLDFAST_PROFILE", "")  # so that what a command exports is undone
 
 
-@pytest.mark.parametrize("encoding", ["cp1251", "utf-16"])
 @pytest.mark.parametrize("command", READERS)
-def test_another_encoding_is_rejected(command: str, encoding: str, capsys: pytest.CaptureFixture[str]) -> None:
+def test_another_encoding_is_rejected(command: str, capsys: pytest.CaptureFixture[str]) -> None:
     file = Path(command.rpartition(" ")[2])
-    file.write_text(READERS[command], encoding)
+    file.write_text(READERS[command], "cp1251")
     assert cli.main(command.split()) == ExitCode.USAGE
     assert "is not UTF-8: save the file as UTF-8" in "".join(capsys.readouterr())
     assert list(Path().iterdir()) == [file]
 
 
+@pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16"])
 @pytest.mark.parametrize("command", READERS)
-def test_a_byte_order_mark_is_accepted(command: str) -> None:
-    Path(command.rpartition(" ")[2]).write_text(READERS[command], "utf-8-sig")
+def test_a_byte_order_mark_is_accepted(command: str, encoding: str) -> None:
+    Path(command.rpartition(" ")[2]).write_text(READERS[command], encoding)
     assert cli.main(command.split()) == ExitCode.OK
     if command.startswith("init"):
         assert "Москва" in unquote(Path("holdfast.yaml").read_text("utf-8"))

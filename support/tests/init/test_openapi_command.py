@@ -28,7 +28,7 @@ def _actions(file: str) -> list[str]:
     return list(load_profile(file).web["till"].actions)
 
 
-@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig"])
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16"])
 def test_the_draft_is_the_profile_of_a_new_workspace(encoding: str, capsys: pytest.CaptureFixture[str]) -> None:
     Path("api.yaml").write_text(DOCUMENT, encoding=encoding)
     assert cli.main(COMMAND) == ExitCode.OK

@@ -49,7 +49,7 @@ def is_read_or_refused(file: Path) -> bool:
 
 
 @seeded
-@given(VALUES, st.sampled_from(["utf-8", "utf-8-sig"]), st.sampled_from(["\n", "\r\n"]), st.booleans())
+@given(VALUES, st.sampled_from(["utf-8", "utf-8-sig", "utf-16"]), st.sampled_from(["\n", "\r\n"]), st.booleans())
 def test_what_was_written_is_read_back(file: Path, value: Any, encoding: str, end: str, flow: bool) -> None:
     file.write_bytes(yaml.safe_dump({"key": value}, default_flow_style=flow, line_break=end).encode(encoding))
     assert json.dumps(yaml_files.read(file).body, sort_keys=True) == json.dumps({"key": value}, sort_keys=True)

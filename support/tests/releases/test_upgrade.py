@@ -110,7 +110,7 @@ def test_todays_features_and_steps_are_left_alone(tmp_path: Path) -> None:
 
 @pytest.mark.parametrize(
     ("mark", "encoding", "end"),
-    [("", "utf-8", "\n"), ("\ufeff", "utf-8", "\r\n")],
+    [("", "utf-8", "\n"), ("\ufeff", "utf-8", "\r\n"), ("\ufeff", "utf-16-le", "\r\n"), ("\ufeff", "utf-16-be", "\n")],
 )
 def test_a_feature_keeps_its_encoding_comments_and_a_backup(tmp_path: Path, mark: str, encoding: str, end: str) -> None:
     old, new = ((mark + text.replace("\n", end)).encode(encoding) for text in (OLD, NEW))

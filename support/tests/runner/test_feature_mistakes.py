@@ -129,8 +129,8 @@ def test_misspelt_keywords_are_found_in_any_language(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("text", "encoding"),
     [
-        (HEAD + ONE, "utf-8-sig"),
-        ("# language: en\n" + HEAD + ONE, "utf-8-sig"),
+        *((HEAD + ONE, name) for name in ("utf-8-sig", "utf-16")),
+        ("\ufeff# language: en\n" + HEAD + ONE, "utf-16-be"),
         *((HEAD + ONE.replace("When ", odd), "utf-8") for odd in ("When\u00a0", "When\t", "\u200bWhen ")),
     ],
 )
@@ -145,7 +145,7 @@ def test_invisible_characters_are_ignored(tmp_path: Path, text: str, encoding: s
         (f'{HEAD}{ONE}    """\n    a text\n    Then it sells\n', "utf-8", ':5 cannot be read: """ is never closed'),
         (HEAD + ROWS.replace("| 2 |", "| 20"), "utf-8", ":7 cannot be read: a table row must end with"),
         (HEAD + ONE, "utf-16-le", "it is not UTF-8: save the file as UTF-8"),
-        (HEAD + ONE, "utf-16", ":1 cannot be read: it is not UTF-8: save the file as UTF-8"),
+        (HEAD + ONE + "# café", "cp1252", "it is not UTF-8: save the file as UTF-8"),
     ],
 )
 def test_a_file_that_behave_would_truncate_is_rejected(tmp_path: Path, text: str, encoding: str, why: str) -> None:

@@ -10,6 +10,7 @@ from typing import Any
 
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.paths import PROFILE_FILE
+from holdfast.base.text import decode
 from holdfast.commands.init import behave_project
 from holdfast.commands.init.cucumber_glue import render_glue
 from holdfast.profiles import InvalidProfile
@@ -90,7 +91,7 @@ def _write_generated(file: Path, text: str) -> str:
 
 
 def _read(file: Path) -> str:
-    return file.read_text("utf-8-sig", errors="replace")
+    return decode(file.read_bytes(), errors="replace")
 
 
 def _as_json(value: object) -> str:

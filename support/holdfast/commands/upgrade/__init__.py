@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import codecs
 import os
 import shutil
 from collections.abc import Callable, Iterator, Sequence
@@ -11,7 +10,7 @@ from pathlib import Path
 
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.paths import shipped_dir, workspace_dir
-from holdfast.base.text import NotUtf8, decode
+from holdfast.base.text import NotUtf8, decode, encode_like
 from holdfast.commands.upgrade import features, imports, profiles
 
 # Each changes the lines of a file in place, and yields remarks: the line, the text, whether the user has to act.
@@ -40,8 +39,7 @@ def upgrade(paths: Sequence[Path], echo: Callable[[str], object], *, dry_run: bo
                 line_number = line if dry_run else len("".join(lines[: line - 1]).splitlines()) + 1
                 echo(f"{shown}:{line_number}: {remark}")
                 manual_changes += needs_action
-            bom = codecs.BOM_UTF8 if data.startswith(codecs.BOM_UTF8) else b""
-            new_data = bom + "".join(lines).encode()
+            new_data = encode_like(data, "".join(lines))
             if new_data != data:
                 if dry_run:
                     echo(f"{shown}: would be rewritten")

@@ -8,7 +8,7 @@ from holdfast.base.yaml_files import MEGABYTE, UnreadableYaml, decode_text, read
 
 
 def read_text_file(file: Path, max_megabytes: int) -> str:
-    """Read a UTF-8 file.
+    """Read a text file.
 
     Raises TooLarge if it exceeds `max_megabytes`, and UnreadableYaml if it is unreadable, empty or an archive.
     """

@@ -16,6 +16,7 @@ from pydantic import Field, model_validator
 from holdfast.base.errors import ExitCode, Refusal, Unknown
 from holdfast.base.explanation import Explanation
 from holdfast.base.paths import workspace_dir
+from holdfast.base.text import NotUtf8, decode
 from holdfast.clients.sql import SqlAccount
 from holdfast.faults.copies.objects import pod_in
 from holdfast.findings.finding import Finding
@@ -154,8 +155,8 @@ def load_manifests(path: str) -> list[Json]:
     """
     remedy = "Correct the file, or its path in `restore.manifest.file`."
     try:
-        documents = list(filter(None, yaml.load_all((workspace_dir() / path).read_text("utf-8"), _Loader)))
-    except (OSError, UnicodeError, yaml.YAMLError) as error:
+        documents = list(filter(None, yaml.load_all(decode((workspace_dir() / path).read_bytes()), _Loader)))
+    except (OSError, NotUtf8, yaml.YAMLError) as error:
         mark = getattr(error, "problem_mark", None)  # the error's own text quotes the line, which may be a secret
         if mark:
             reason = f"invalid YAML at line {mark.line + 1}"
