@@ -228,7 +228,7 @@ class _StepChecker:
                 is_released = is_defined_without_new_wordings(step, registry)
                 reason = ambiguity if is_user_feature(step.filename) and not is_released else ""
             if not reason and is_user_feature(step.filename):
-                reason = _why_website_is_ambiguous(reading, target)
+                reason = _why_website_is_ambiguous(reading, target) or _why_data_is_ignored(step, definition)
             if reason:
                 yield f'{step.location}: "{step.name}" {reason}'
 
@@ -271,6 +271,16 @@ class _StepChecker:
         if is_general and not has_quotation and (noun := target.find_missing_part(reading.text)):
             return f"refers to the {noun}, which {target.title} does not have. {_missing_part_hint(target)}"
         return ""
+
+
+def _why_data_is_ignored(step: Any, definition: Any) -> str:
+    """Return a reason if a shared step has a table or a doc string. Only a journey's step reads one, its table."""
+    file = definition.location.filename
+    if not vocabulary.is_shipped(file) or Path(file).parent.name == "examples":
+        return ""
+    if step.table is not None and not is_journey(definition):
+        return "takes no table. Remove it, or write a Scenario Outline with one row of Examples for each case."
+    return "takes no doc string. Remove it, or make it a comment." if step.text is not None else ""
 
 
 def _why_website_is_ambiguous(reading: Reading, target: _Target) -> str:

@@ -162,7 +162,7 @@ class TrafficPlan:
         if not self.customers_may_write:
             return False
         name = fault.victim.store_name if fault.victim else ""
-        return not name or name in self.profile.site.uses
+        return not name or all(name in site.uses for site in self.profile.web.values())
 
     @property
     def customers_may_write(self) -> bool:
@@ -326,7 +326,7 @@ def _why_store_is_unclear(plan: TrafficPlan, step: PlannedStep) -> str:
             return ""
         return f'names a second {noun}, after "{first_name}". Write a scenario for each.'
     stores = [name for name, entry in profile.stores.items() if entry.noun == noun]
-    used = [name for name in stores if profile.web and name in profile.site.uses]
+    used = [name for name in stores if any(name in site.uses for site in profile.web.values())]
     if len(stores) < 2 or len(used) == 1 or noun in stores or plan.with_role(Role.UNKNOWN):
         return ""
     choices = " or ".join(f'{noun} "{name}"' for name in stores)

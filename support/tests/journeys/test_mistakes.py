@@ -113,7 +113,7 @@ def test_a_fault_of_the_first_website_does_not_test_the_journey_of_another(made:
     code, output = holdfast(made, "test", "--dry-run", "features/two.feature")
     (made / "features/two.feature").unlink()
     assert (code, re.findall(r'two.feature:\d+: "(.*?)"', output)) == (ExitCode.USAGE, wrong), output
-    assert 'the first website, "shop", but the customers use "board". Put that first' in output
+    assert "is ambiguous, because the profile has several websites: shop, board." in output
 
 
 def test_a_dry_run_reports_each_invalid_step(made: Path) -> None:

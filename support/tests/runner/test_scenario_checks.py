@@ -53,8 +53,8 @@ def test_an_undefined_step_is_reported_with_similar_steps(tmp_path: Path) -> Non
 
 
 @pytest.mark.process
-@pytest.mark.parametrize("words", [[], ["--dry-run"]])
-def test_an_undefined_step_is_explained_after_behaves_snippet(tmp_path: Path, words: list[str]) -> None:
+@pytest.mark.parametrize("words", [[], ["--dry-run"], ["--snippets"]])
+def test_an_undefined_step_is_explained_without_snippets(tmp_path: Path, words: list[str]) -> None:
     (tmp_path / "steps").mkdir()
     (tmp_path / "one.feature").write_text(TEXT)
     command = [sys.executable, "-m", "behave", "--runner=holdfast.runner.runner:HoldfastRunner", *words, "."]
@@ -62,7 +62,7 @@ def test_an_undefined_step_is_explained_after_behaves_snippet(tmp_path: Path, wo
     ended = forked.run(command, cwd=tmp_path, env=variables)
     assert ended.returncode == ExitCode.PROMISE_BROKEN, ended.stdout + ended.stderr
     assert "one.feature:4: this step is undefined: Given a shop\n" in ended.stdout
-    assert ended.stdout.index("is undefined") > ended.stdout.index("@given")
+    assert ("@given" in ended.stdout) == ("--snippets" in words)
     assert "All steps are defined" not in ended.stdout
 
 

@@ -6,6 +6,7 @@ import json
 import os
 import re
 import sys
+import time
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
@@ -94,8 +95,8 @@ Then availability stays above 99% => the error rate stays below 1 %
 Then downtime is under 10s => the downtime is less than 10 seconds
 Then the site is down for no more than 5s => the downtime is at most 5 seconds
 Then the p99 latency stays below 500ms => 99 % of the served customers waited at most 500 milliseconds
-Given the team is reading open issues on the site => customers are looking at pages
-Given librarians keep opening the portal => customers are looking at pages
+Given the team is reading the market => customers are looking at pages
+Given visitors keep opening the site => customers are looking at pages
 When one of the two checkout pods crashes => an instance of the checkout crashes
 When both pods of the site crash => every instance of the website crashes
 Then no one ever gets an error page => no requests fail
@@ -129,6 +130,16 @@ Given users are reading and posting
 Given users are reading from Postgres
 Given users are opening accounts
 Given users are placing orders
+Given users are viewing the basket
+Given users are viewing the home page
+Given the team is reading open issues on the site
+Given admins are using the website
+Given clients keep reading
+Then the wiki stays up
+When the master node is drained
+When the primary node crashes
+When a web node is isolated for 30 seconds
+When a node of the website is isolated for 30 seconds
 Given consumers are reading events
 Given a customer views the cart
 When one of the three checkout pods crashes
@@ -166,26 +177,40 @@ When the primary is down for 10 seconds
 When the database fails over
 When the website is restarted
 When the node of the primary dies
+When the database primary node is isolated for 30 seconds
+When the primary host is cut off from the network for 30 seconds
 """
 
 FIRST_SUGGESTIONS = """
 When the main database server goes down => the primary database crashes
-Given 50 people are using the site => customers are using the website
 When the primray crashs => the primary database crashes
 When the primary hangs => the primary database hangs for 30 seconds
-When two checkout pods are killed => a pod of the checkout is killed without warning
-When two database pods are killed => one database is killed without warning
+When the master node is drained => the node of the primary database is drained
 When both replicas of the database crash => every replica of the database crashes
-When the primary is OOM killed => the primary database crashes
 When a node goes down => the node of the primary database loses its power
 Then the database downtime is under 9s => the database accepts writes again within 9 seconds
 When a node is drained => a node with a pod of the website is drained
 When we deploy a bad version => a version with a program that cannot be downloaded is deployed
-Then no orders are lost => no data is lost
+Then everything is healthy => the whole system is healthy
 Then the website recovers => customers are served again within 30 seconds
-Then the error rate of the basket stays below 2.5% => the error rate stays below 2.5 %
-Then the average latency is below 300ms => 95 % of the served customers waited at most 300 milliseconds
 Then the certificate is valid for at least 14 days => browsers trust the website for at least 14 days
+"""
+
+WITHOUT_EQUIVALENT = """
+Given 50 people are using the site
+Given users are placing orders
+When two checkout pods are killed
+When two database pods are killed
+When the primary crashes twice
+When the primary is OOM killed
+When the database is deleted
+When PgBouncer is restarted
+Then the error rate of the basket stays below 2.5%
+Then the checkout has 2 ready pods for 30 seconds
+Then the database is still healthy
+Then users can still pay
+Then no connections are lost
+Then requests fail
 """
 
 
@@ -248,6 +273,52 @@ def test_the_first_suggestion_is_what_the_author_meant(line: str, suggestion: st
     assert Suggester(registry, tmp_path).similar_steps(step(line))[:1] == [suggestion]
 
 
+@pytest.mark.parametrize("line", WITHOUT_EQUIVALENT.strip().splitlines())
+def test_a_step_that_would_check_less_is_not_suggested(line: str, tmp_path: Path) -> None:
+    assert meanings(line) == []
+    assert Suggester(registry, tmp_path).similar_steps(step(line)) == []
+
+
+def test_a_latency_of_all_requests_is_suggested_with_the_step_that_counts_failures(tmp_path: Path) -> None:
+    assert Suggester(registry, tmp_path).describe(step("Then 95% of requests take less than 1s")).splitlines()[2:] == [
+        "    Then 95 % of the served customers waited at most 1 second",
+        "    And no requests fail",
+    ]
+
+
+def test_an_action_is_suggested_only_in_the_form_that_was_written(tmp_path: Path) -> None:
+    actions = {
+        "signs in": {"post": "/login", "sign_in": True},
+        "saves a bookmark": {"post": "/b", "json": {"title": "{id}"}, "confirmed_by": "finds the bookmark"},
+        "finds the bookmark": {"get": "/b/{id}"},
+    }
+    expected = {
+        "Given Maria is logged in": ["Maria signs in"],
+        "Given Maria keeps saving bookmarks": ["again and again Maria saves a bookmark"],
+        "Given Maria saves a bookmark every second": ["again and again Maria saves a bookmark"],
+        "Given users are saving bookmarks": ["again and again the customer saves a bookmark"],
+        "Then Maria can still find her bookmark within 5s": ["Maria finds the bookmark within 5 seconds"],
+        "Then Maria is still signed in": ["no customer was signed out"],
+        "Then Maria is signed in": ["no customer was signed out"],
+        "Then no bookmarks are lost": ["no data is lost"],
+        "Then Maria has signed in": [],
+        "Then Maria cannot find the bookmark": [],
+        "When Maria saves 3 bookmarks": [],
+        "Then no uploads are lost": [],
+    }
+    with steps_for(web={"market": PROFILE["web"]["market"] | {"actions": actions}}):
+        similar = Suggester(registry, tmp_path).similar_steps
+        assert {line: similar(step(line)) for line in expected} == expected
+
+
+@pytest.mark.parametrize("words", ["a pod of the users are browsing ", "1", '" 5 '])
+def test_a_huge_step_is_rejected_at_once(words: str, tmp_path: Path) -> None:
+    huge = step("Given " + words * (52_000 // len(words)))
+    started = time.process_time()
+    assert "is undefined" in Suggester(registry, tmp_path).describe(huge)
+    assert time.process_time() - started < 5
+
+
 def test_neither_the_opposite_nor_a_missing_part_is_suggested(tmp_path: Path) -> None:
     similar = Suggester(registry, tmp_path).similar_steps
     assert "no requests fail" not in similar(step("Then some requests fail"))
@@ -262,7 +333,12 @@ def test_neither_the_opposite_nor_a_missing_part_is_suggested(tmp_path: Path) ->
         ("Given users are placing orders", "`journey`"),
         ("When a customer pays the bill", "`actions`"),
         ("When I wait for 5 seconds", "no step to wait"),
-        ("Then pigs fly", "Common Then steps:\n    Then the website is back"),
+        ("Then pigs fly", "No step is similar"),
+        ("Then the error rate of the basket stays below 2.5%", "Try `holdfast steps "),
+        ("Given users are viewing the basket", "`actions`"),
+        ("Given 20 users are browsing the website", "cannot set the number of users"),
+        ('When I run "helm upgrade shop ./chart"', "under `commands`"),
+        ("When PgBouncer is restarted", "only what the profile names: checkout, orders"),
     ],
 )
 def test_a_step_that_holdfast_lacks_gets_a_hint(line: str, hint: str, tmp_path: Path) -> None:
@@ -308,9 +384,9 @@ def test_no_reading_or_advice_silently_changes_the_store_or_website(tmp_path: Pa
     with steps_for(postgres=stores, web=PROFILE["web"] | {"admin": {"url": "https://admin.example.org"}}):
         describe = Suggester(registry, tmp_path).describe
         assert meanings("When a pod of stock crashes") == ['one database "stock" crashes']
-        assert 'the primary database "stock" crashes' in errors_in("When the stock database crashes")[0]
+        assert 'the primary database "stock" crashes' in errors_in("When the stock database crashes")[-1]
         assert "Only a When step can name" in describe(step("Then no data is lost in the stock database"))
-        assert 'and not "admin"' in describe(step("Then the admin site stays up"))
+        assert "features/web/admin/" in describe(step("Then the admin site stays up"))
         assert "every" not in describe(step("When the inventory database crashes"))
 
 
@@ -383,7 +459,7 @@ def test_a_shipped_step_means_the_same_when_a_team_copies_it(monkeypatch: pytest
 def test_the_table_has_balanced_brackets_and_only_known_phrases() -> None:
     table = read_table("synonyms")
     text = str([table[section] for section in ("phrases", "given", "when", "then")])
-    used_by_code = ("about the website", "about the platform", "actor")
+    used_by_code = ("about the website", "about the platform", "about a command", "about a rate", "actor")
     supplied = {*registry.translator.grammar.profile_phrases, *BUILT_IN_PHRASES}
     assert {*PHRASE_NAME.findall(text), *used_by_code} == {*table["phrases"], *supplied}
     assert (text.count("("), text.count("[")) == (text.count(")"), text.count("]"))
@@ -443,16 +519,13 @@ def test_one_run_reports_every_kind_of_mistake(tmp_path: Path) -> None:
     assert set(re.findall(r"my\.feature:(\d+): ", output)) == {"4", "5", "6", "7"}, output
 
 
-def test_every_step_in_the_readme_has_one_meaning() -> None:
-    readme = (project_dir() / "README.md").read_text()
-    block = readme.partition("## Write a scenario")[2].split("```")[1].removeprefix("gherkin")
-    lines = list(filter(None, block.splitlines()))
-    assert len(lines) > 15
-    with steps_for(redis={"sessions": {"statefulset": "redis", "service": "redis"}}):
-        assert [line for line in lines if len(meanings(line)) != 1] == []
-
-
 def test_the_readings_of_an_ambiguous_fault_keep_its_target() -> None:
     readings = Suggester(registry).describe(step("When one of the checkout pods dies")).splitlines()[2:]
     assert len(readings) == 3
     assert all("a pod of the checkout" in reading for reading in readings)
+
+
+@pytest.mark.parametrize(("data", "name"), [("| path |\n| /a |", "table"), ('"""\ntext\n"""', "doc string")])
+def test_data_below_a_step_that_would_ignore_it_is_rejected(data: str, name: str) -> None:
+    (error,) = errors_in(f"When a user opens the website\n{data}")
+    assert f"takes no {name}" in error

@@ -33,11 +33,6 @@ def why_cannot_open(profile: Profile, path: str) -> str:
     """Return why a step cannot open this path, worded to follow the step's text, or an empty string."""
     if not profile.web:
         return "needs a website. Add one to the profile, under `web`."
-    if len(profile.web) > 1:
-        return (
-            f"is ambiguous, because the profile has several websites: {', '.join(profile.web)}. Add the request to "
-            "the `actions` of one, or move the feature to features/web/, where it runs for each."
-        )
     if path and (not path.startswith("/") or path.startswith("//") or '"' in path):
         return 'needs one path on the website, such as "/cart". The host comes from the profile.'
     return ""

@@ -277,7 +277,7 @@ phrases:
       <the> <primary> [<server>] [<pod> | server]
       <the> <server> <primary> [<pod> | server]
       <the> <primary> [<pod> | server | database] of <the> <server>
-    the primary <server>?: <the> <server> | <the> main/active <server> [<pod> | server]
+    the primary <server>?: <the> main/active <server> [<pod> | server]
 
   one pod:
     a pod of the <part>: |
@@ -350,6 +350,7 @@ phrases:
       (<a> | the) <node> (<hosting> <the> <service> | (of | <hosting>) <a> (<service> <pod> | <pod> of <the> <service>))
     # "The primary node" or "a web node" is often a member or a pod, and not the Kubernetes node below it.
     the node of <the primary>?: <the primary> <node>
+    the node of the primary <server>?: the <node> (of | <hosting>) <the> <server>
     a node with a pod of the website?: (<a> | the) <node> [of <the> <service>] | <a> <service> <node>
 
   goes down: "[has] (fail~ | die~ | go~/went/gone down/offline/away) | (is | become~) down/lost/unavailable"
