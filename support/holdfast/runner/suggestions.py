@@ -90,7 +90,6 @@ class Suggester:
         tokens = tokenize(step.name)
         if step.step_type == "when" and {"wait", "waits"} & set(tokens):
             return [_WAIT_HINT]
-        hints = []
         if self._translator:
             grammar, profiles = self._translator.grammar, self._translator.profiles
             if step.step_type == "when" and grammar.mentions("about a command", tokens):
@@ -103,9 +102,9 @@ class Suggester:
             names = ", ".join(dict.fromkeys(chain.from_iterable(profile.entries for profile in profiles)))
             is_fault = step.step_type == "when" and grammar.mentions("fault", tokens)
             if is_fault and names and not any(grammar.mentions(part, tokens) for part in ("checked part", "primary")):
-                hints.append(f"  A fault can hit only what the profile names: {names}. Add others under `workloads`.")
+                return [f"  A fault can hit only what the profile names: {names}. Add others under `workloads`."]
         word = similarity.search_word(step.name, self._examples[step.step_type])
-        return hints or [f"  No step means the same. Try `holdfast steps {word}`." if word else "  No step is similar."]
+        return [f"  No step means the same. Try `holdfast steps {word}`."] if word else []
 
     def _notes_on_names(self, step: Any) -> Iterator[str]:
         """Yield a warning if the suggestions may be about another store or website than the step names."""

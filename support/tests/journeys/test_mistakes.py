@@ -132,12 +132,12 @@ def test_a_dry_run_reports_each_invalid_step(made: Path) -> None:
 
 def test_a_misspelt_step_suggests_the_closest_action(made: Path) -> None:
     profile(made)
-    steps = "When the new customer signs in\nGiven a customer orders 1 ring again and again"
+    steps = "When the customer sings in\nGiven a customer orders 1 ring again and again"
     (made / "features/near.feature").write_text(f"Feature: Near\nScenario: One\n{steps}\n")
     _, output = holdfast(made, "test", "--dry-run", "features/near.feature")
     (made / "features/near.feature").unlink()
     first = re.findall(r"Similar steps:\n +(.*)", output)
-    assert first == ["When the customer signs in", "Given again and again the customer orders 1 rings"], output
+    assert first == ["When the customer signs in", "Given again and again a customer orders 1 rings"], output
 
 
 def test_the_actions_are_listed(made: Path) -> None:

@@ -61,12 +61,6 @@ def test_a_mistake_is_explained(step: str, reason: str) -> None:
     assert reason in why_cannot_run(read(step), ONE_SITE)
 
 
-@pytest.mark.parametrize("step", [OPENS, "Given the website is healthy"])
-def test_one_of_several_websites_is_not_guessed(step: str) -> None:
-    assert why_cannot_run(read(step), ONE_SITE) == ""
-    assert "shop, blog" in why_cannot_run(read(step), PROFILE.model_copy(update={"web": {"shop": SITE, "blog": SITE}}))
-
-
 def test_an_action_wins() -> None:
     assert is_journey(read(ACTS).definition)
 

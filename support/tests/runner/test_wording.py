@@ -333,7 +333,6 @@ def test_neither_the_opposite_nor_a_missing_part_is_suggested(tmp_path: Path) ->
         ("Given users are placing orders", "`journey`"),
         ("When a customer pays the bill", "`actions`"),
         ("When I wait for 5 seconds", "no step to wait"),
-        ("Then pigs fly", "No step is similar"),
         ("Then the error rate of the basket stays below 2.5%", "Try `holdfast steps "),
         ("Given users are viewing the basket", "`actions`"),
         ("Given 20 users are browsing the website", "cannot set the number of users"),
