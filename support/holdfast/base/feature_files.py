@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import codecs
 import contextlib
 import io
 import re
@@ -18,11 +17,9 @@ from holdfast.base import own_needs
 from holdfast.base.feature_settings import configured_files, configured_language
 from holdfast.base.paths import feature_dirs, is_user_feature, shipped_dir, workspace_dir
 from holdfast.base.releases import upgrade_table
+from holdfast.base.text import NotUtf8, decode
 
-_BYTE_ORDER_MARKS = (
-    ((codecs.BOM_UTF32_LE, codecs.BOM_UTF32_BE), "utf-32"),
-    ((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE), "utf-16"),
-)
+_NOT_UTF8 = "it is not UTF-8: save the file as UTF-8"
 # A line's first word, with any invisible characters around it: tabs, no-break spaces or zero-width characters.
 _KEYWORD = re.compile(r"^(\s*)[\u200b\u2060\ufeff]*([^\s|]+)\s+")
 
@@ -93,11 +90,7 @@ def team_tags_as_written() -> set[str]:
 
 def read_unicode_text(file: Path, errors: str = "strict") -> str:
     """Return a file's text, decoded as UTF-8 unless a byte order mark says otherwise."""
-    data = file.read_bytes()
-    for marks, encoding in _BYTE_ORDER_MARKS:
-        if data.startswith(marks):
-            return data.decode(encoding, errors)
-    return data.decode("utf-8-sig", errors)
+    return decode(file.read_bytes(), errors)
 
 
 def read(file: Path, language: str | None = None) -> Any:
@@ -108,7 +101,7 @@ def read(file: Path, language: str | None = None) -> Any:
     try:
         text = read_unicode_text(file)
         if "\0" in text:  # UTF-16 without a byte order mark
-            raise UnreadableFeature(file, 1, "it is not UTF-8")
+            raise UnreadableFeature(file, 1, _NOT_UTF8)
         with contextlib.redirect_stdout(io.StringIO()):  # behave prints a line of its own about a malformed table
             return _Parser(language).parse(text, str(file))
     except ParserError as error:
@@ -117,9 +110,8 @@ def read(file: Path, language: str | None = None) -> Any:
         raise UnreadableFeature(file, line, f'"{line_text}" does not belong there') from error
     except own_needs.NeedsFileError as error:
         raise UnreadableFeature(file, 1, str(error)) from error
-    except UnicodeDecodeError as error:
-        line = error.object[: error.start].count(b"\n") + 1
-        raise UnreadableFeature(file, line, "it is not UTF-8") from error
+    except NotUtf8 as error:
+        raise UnreadableFeature(file, error.line, _NOT_UTF8) from error
     except KeyError as error:
         raise UnreadableFeature(file, 1, f"behave does not know its language {error}") from error
     except OSError as error:

@@ -11,10 +11,10 @@ from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from holdfast.base.catalogue import promises
-from holdfast.base.errors import ExitCode, Refusal
+from holdfast.base.errors import ExitCode, Refusal, Unknown, explanation_of
 from holdfast.base.paths import workspace_dir
 from holdfast.base.yaml_files import UnreadableYaml
-from holdfast.profiles import load_profile, profile_names
+from holdfast.profiles import Profile, load_profile, profile_names
 from holdfast.profiles.files import NO_PROFILE, file_of
 from holdfast.profiles.salvage import contexts_in
 
@@ -41,11 +41,28 @@ def check_files(echo: Echo) -> None:
                 if not (workspace_dir() / path).is_file():
                     message = f"The profile {name} refers to the file {path}, which does not exist."
                     raise Refusal(message, f"Give its path relative to {workspace_dir()}.", ExitCode.USAGE)
+        _check_uploads(name, profiles[-1])
         echo(f"The profile {name} is valid.")
     from holdfast.observer import bundle
 
     bundle.require_client_libraries(profiles)
     os.environ[_PROFILE_VARIABLE] = ",".join(names)  # children run in another folder
+
+
+def _check_uploads(name: str, profile: Profile) -> None:
+    """Raise Refusal if a file that an action uploads is missing or too large."""
+    for site in profile.web.values():
+        if not any(action.files for action in site.actions.values()):
+            continue
+        from holdfast.journeys.site_settings import list_upload_paths, read_upload_as_base64
+
+        for path in list_upload_paths(site.actions):
+            try:
+                read_upload_as_base64(path)
+            except Unknown as error:
+                reason = explanation_of(error)
+                message = f"In the profile {name}, {reason.headline}."
+                raise Refusal(message, " ".join(reason.remedies), ExitCode.USAGE) from error
 
 
 def check(echo: Echo, *, offline: bool, read_only: bool = False, full: bool = False) -> int:

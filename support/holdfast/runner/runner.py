@@ -391,15 +391,17 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
             raise Refusal("No scenario would run.", "Check your selection and any skip reasons.", ExitCode.NOTHING_RUN)
 
     def _print_undefined_steps(self) -> None:
-        """Print behave's snippets for a team's undefined steps. Suggestions come last, to stay on the screen."""
+        """Print suggestions for the undefined steps. behave's long snippets come first, and only on request."""
         if self.undefined_steps and self.config.show_snippets:
             team_steps = [
                 step for step in self.undefined_steps if is_user_feature(step.filename) and not readings_of(step)
             ]
-            print_undefined_step_snippets(team_steps, stream=sys.stdout, colored=False)
+            if "--snippets" in sys.argv:  # behave's setting is on by default
+                print_undefined_step_snippets(team_steps, stream=sys.stdout, colored=False)
             suggestions = "\n".join(describe_undefined_steps(self.undefined_steps, the_step_registry))
             sys.stdout.write(
                 f"\n{suggestions}\n`holdfast steps` lists all steps, and `holdfast steps WORD` searches them.\n"
+                "To implement a step in Python, add `--snippets`, and see `holdfast docs add-steps`.\n"
                 "`holdfast upgrade` rewrites the steps of an earlier release.\n"
             )
         self.config.show_snippets = False

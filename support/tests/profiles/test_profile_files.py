@@ -80,7 +80,8 @@ def test_a_real_reason_is_accepted(reason: str) -> None:
 @pytest.mark.parametrize(
     "content",
     [
-        *(SITE.encode(encoding) for encoding in ("utf-8-sig", "utf-16", "utf-16-be", "utf-32")),
+        *(SITE.encode(encoding) for encoding in ("utf-8-sig", "utf-16")),
+        f"\ufeff{SITE}".encode("utf-16-be"),
         f"---\n{SITE}---\n",
         SITE.replace("\n", "\t\r\n"),
         json.dumps(yaml.safe_load(SITE), indent="\t"),
@@ -183,7 +184,7 @@ def test_json_may_escape_any_letter(text: str) -> None:
         (SITE + "    contains: !Ref a", "line 9 has a tag"),
         (SITE + "    contains: {{ .Values.a }}", "line 9 has brackets where a key belongs"),
         (SITE + "    contains: \x1b", "line 9 has the control character U+001B"),
-        ((SITE + "    contains: Grüße").encode("cp1252"), "line 9 is in an unknown encoding: save the file as UTF-8"),
+        ((SITE + "    contains: Grüße").encode("cp1252"), "line 9 is not UTF-8: save the file as UTF-8"),
         (SITE.replace("    url", "\turl"), "line 7 is indented with a tab"),
         (f"{SITE}---\n{SITE}", "a second document begins in line 10"),
         (SITE + "own: &a {b: *a}", "inside its own anchor"),

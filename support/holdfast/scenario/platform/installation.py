@@ -165,7 +165,7 @@ class Installation:
             raise Unknown(f"the profile names no {noun}")
         if noun in self.store_names_by_noun:
             return self.store_names_by_noun[noun]
-        used_by_website = [name for name in names if self.profile.web and name in self.profile.site.uses]
+        used_by_website = [name for name in names if any(name in site.uses for site in self.profile.web.values())]
         if len(used_by_website) == 1:
             return used_by_website[0]
         if len(names) == 1:
