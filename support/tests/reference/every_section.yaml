@@ -85,7 +85,11 @@ limits: {PG-102: {words: {30 seconds: 60 seconds}, reason: slow disks}}
 expected: {PG-102: {reason: slow disks, until: 2099-01-01}}
 observer: {}
 lacks: {}
-allow: {fail_over: {db.example: only for tests}, test_data: {db.example: only for tests}, faults_on: {shop/a: ours}}
+allow:
+  data_loss: {plain: only for tests}
+  fail_over: {db.example: only for tests}
+  test_data: {db.example: only for tests}
+  faults_on: {shop/a: ours}
 stop_when:
   page: {url: "https://a", user: a, password: a/b}
   query: {url: "https://a", query: up, above: 1000}

@@ -84,6 +84,7 @@ def test_a_distroless_pod_with_scratch_space_is_not_refused(monkeypatch, path):
     api = running(monkeypatch, NO_SHELL, path)
     assert not refusal(api)
     assert "not injected" not in plan_of_shutdown(api)
+    assert "unsearched-data-folder" not in findings(api)  # as `init` reports them
 
 
 def test_a_folder_under_var_lib_must_be_searched(monkeypatch):
