@@ -129,12 +129,12 @@ class Exchange:
         """The GraphQL operation's type ("query" or "mutation") and first field, or ("", "") if this is not GraphQL."""
         return graphql.operation_of(self.json)
 
-    @property
+    @cached_property
     def writes(self) -> bool:
         """Whether the request may modify data: it is not a GET, a HEAD or a GraphQL query."""
         return self.method not in ("GET", "HEAD") and self.graphql_operation[0] != "query"
 
-    @property
+    @cached_property
     def removes(self) -> bool:
         """Whether the request is a write that deletes or cancels something, judging by its method, path or form."""
         form_verbs = [*self.form.get("_method", ()), *self.form.get("action", ())]
@@ -143,7 +143,7 @@ class Exchange:
         )
         return self.writes and not set(words).isdisjoint(DELETE_VERBS)
 
-    @property
+    @cached_property
     def may_remove(self) -> bool:
         """Whether the request may delete something, even as a GET such as /deleteOrder/4 or ?action=delete."""
         url_parts = [*self.segments, *self.query]
@@ -222,6 +222,11 @@ class Exchange:
     def response_leaves(self) -> list[Leaf]:
         """The strings and integers in the JSON response."""
         return list(json_leaves(parse_json_or_none(self.response_body)))
+
+    @cached_property
+    def response_values(self) -> frozenset[str]:
+        """The values in the JSON response, for quick lookups."""
+        return frozenset(leaf.value for leaf in self.response_leaves)
 
     @cached_property
     def leaves(self) -> list[Leaf]:

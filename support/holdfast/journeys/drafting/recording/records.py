@@ -6,6 +6,7 @@ import html
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass, field
+from functools import cached_property
 from itertools import takewhile
 from typing import Any, NamedTuple
 from urllib.parse import unquote, urlencode
@@ -57,6 +58,16 @@ class CreatedRecord:
         """The kind of record, such as "order"."""
         return self.write.nouns[-1]
 
+    @cached_property
+    def kinds(self) -> list[str]:
+        """The words by which a field or a path may name this kind of record."""
+        return self.write.nouns if self.write.graphql_operation[1] else self.noun.split()
+
+    @property
+    def spellings(self) -> set[str]:
+        """The values by which a request may refer to the record: its key, what was typed, and the slugs of that."""
+        return {self.key, *self.id_substitutions, *map(_slug, self.id_substitutions)}
+
     def is_identified_by(self, exchange: Exchange, leaf: Leaf) -> bool:
         """Return whether a value in a request is this record's key, and not just equal to it by coincidence."""
         return (
@@ -72,15 +83,18 @@ class CreatedRecord:
         if not (is_last or is_distinctive or self.is_id_of_same_kind(exchange, leaf)):
             return ""
         for typed, template in self.id_substitutions.items():
-            is_slug = template == ID and leaf.value == "-".join(re.findall(r"\w+", typed.lower()))
+            is_slug = template == ID and leaf.value == _slug(typed)
             if leaf.value == typed or (is_slug and leaf.value not in (*self.write.segments, *VERBS)):
                 return template
         return ""
 
     def is_id_of_same_kind(self, exchange: Exchange, leaf: Leaf) -> bool:
         """Return whether a value in a request is an id for this kind of record, judging by its field name or path."""
-        nouns = self.write.nouns if self.write.graphql_operation[1] else self.noun.split()
-        return not value_sources.identified_resources(exchange, leaf).isdisjoint(nouns)
+        return not value_sources.identified_resources(exchange, leaf).isdisjoint(self.kinds)
+
+
+def _slug(text: str) -> str:
+    return "-".join(re.findall(r"\w+", text.lower()))
 
 
 class _JsonLocation(NamedTuple):
@@ -157,13 +171,14 @@ def _overwrites_text(record: CreatedRecord, earlier: list[Exchange]) -> bool:
 def _find_older_keys(record: CreatedRecord, earlier: list[Exchange]) -> set[str]:
     """Return the keys of this kind of record that earlier requests, JSON responses and links contain."""
     keys: set[str] = set()
+    link = re.compile(rf"/{re.escape(record.noun)}s?/([\w-]+)")
     for exchange in earlier:
-        leaves = [*exchange.leaves, *exchange.response_leaves]
-        named = {leaf.value for leaf in leaves if record.is_id_of_same_kind(exchange, leaf)}
-        if exchange.removes:  # a database may use the key again
-            keys -= named
-        else:
-            keys.update(named, re.findall(rf"/{re.escape(record.noun)}s?/([\w-]+)", exchange.response_body))
+        ids = value_sources.ids_by_resource(exchange)
+        change = keys.difference_update if exchange.removes else keys.update  # a database may use a key again
+        for kind in record.kinds:
+            change(ids.get(kind, ()))
+        if not exchange.removes:
+            keys.update(link.findall(exchange.response_body))
     return keys
 
 
@@ -192,10 +207,11 @@ def _choose_id_substitutions(write: Exchange, earlier: list[Exchange]) -> dict[s
 
     They are all fields that may have to be unique, or else one free-text field. Values picked from a list are kept.
     """
+    sent = {leaf.value for leaf in write.leaves}
     offered: set[str] = set()
     for exchange in earlier:
         if exchange.path != write.path:
-            offered.update(leaf.value for leaf in exchange.response_leaves)
+            offered |= sent & exchange.response_values
     typed = [
         leaf
         for leaf in write.leaves
@@ -410,7 +426,7 @@ def _is_same_resource(record: CreatedRecord, exchange: Exchange) -> bool:
 
 def _typed_values_in_response(record: CreatedRecord, exchange: Exchange) -> list[str]:
     """Return the values typed into the record that this response contains. Those replaced by a bare {id} come first."""
-    if json_values := {leaf.value for leaf in exchange.response_leaves}:
+    if json_values := exchange.response_values:
         values = [value for value in record.id_substitutions if value in json_values]
     else:
         values = [value for value in record.id_substitutions if value in html.unescape(exchange.response_body)]

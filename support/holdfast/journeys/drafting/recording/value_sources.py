@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Sequence
+from functools import lru_cache
 from typing import Any
 from urllib.parse import unquote
 
@@ -16,6 +17,7 @@ _ID_WORDS = ("id", "ids", "pk", "uuid", "guid", "key", "slug", "number", "select
 _GENERIC_WORDS = {*VERBS, "data", "result", "item", "node", "input", "variable", "action", "value"}
 _WRAPPER_WORDS = ("payload", "response", "body", "record", "row", "doc", "object", "created", "inserted", "returning")
 _MIN_UNIQUE_LENGTH = 8  # from this length on, equal values are not a coincidence
+_CACHE_SIZE = 4096  # each request is compared with all earlier ones, so what they hold is worked out only once
 _IGNORED_HEADERS = ("date", "content-length", "location", "link", "referer")
 
 
@@ -41,6 +43,7 @@ def is_unique(value: str) -> bool:
     )
 
 
+@lru_cache(maxsize=_CACHE_SIZE)
 def identified_resources(exchange: Exchange, leaf: Leaf) -> set[str]:
     """Return the kinds of record that a value may identify, such as {"order"} for order_id. Empty if it is no id."""
     if leaf.place != "path" and not is_id_field(leaf.key) and (leaf.key or leaf.steps):
@@ -51,6 +54,16 @@ def identified_resources(exchange: Exchange, leaf: Leaf) -> set[str]:
         if nouns:
             return nouns
     return set(" ".join(exchange.nouns if exchange.graphql_operation[1] else exchange.nouns[-1:]).split())
+
+
+@lru_cache(maxsize=_CACHE_SIZE)
+def ids_by_resource(exchange: Exchange) -> dict[str, set[str]]:
+    """Return the ids in a request and in its JSON response, by the kind of record that they may identify."""
+    ids: dict[str, set[str]] = {}
+    for leaf in (*exchange.leaves, *exchange.response_leaves):
+        for noun in identified_resources(exchange, leaf):
+            ids.setdefault(noun, set()).add(leaf.value)
+    return ids
 
 
 def find_source(exchange: Exchange, leaf: Leaf, earlier: Sequence[Exchange]) -> tuple[Exchange, Any] | None:
@@ -67,6 +80,9 @@ def find_source(exchange: Exchange, leaf: Leaf, earlier: Sequence[Exchange]) -> 
     if not is_token:  # an id is best taken from the write that created it
         candidates.sort(key=lambda candidate: not candidate.writes)
     for source in candidates:
+        may_have_it = leaf.value in source.response_values or source.location
+        if not (may_have_it or (unique and _find_token_selector(source, leaf.value))):
+            continue
         sent_headers = str(source.headers) if unique else ""
         is_echo = any(sent.value == leaf.value for sent in source.leaves) or leaf.value in sent_headers
         is_return = not unique and _was_requested(source.location, earlier[: earlier.index(source)])
@@ -142,6 +158,7 @@ def _escaped_json_path(steps: JsonSteps, start: str = "$") -> str:
     return str(escape_placeholders(json_path(steps, start)))
 
 
+@lru_cache(maxsize=_CACHE_SIZE)
 def _find_token_selector(source: Exchange, token: str) -> Any:
     """Return a selector that extracts a token from a response's cookies, headers, HTML fields or text, or None."""
     for name, value in source.set_cookies.items():

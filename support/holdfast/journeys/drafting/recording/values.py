@@ -39,6 +39,10 @@ class ValueTemplater:
         self.keeps = defaultdict[Exchange, Object](dict)
         self.dependencies = defaultdict[Exchange, list[Exchange]](list)
         self.notes = defaultdict[Exchange, list[str]](list)
+        self._records_by_spelling = defaultdict[str, list[CreatedRecord]](list)
+        for record in records:
+            for spelling in record.spellings:
+                self._records_by_spelling[spelling].append(record)
         self._source_by_dummy: dict[str, Exchange] = {}
         for exchange in exchanges:
             self._source_by_dummy.update(dict.fromkeys(exchange.script_variables, exchange))
@@ -79,7 +83,7 @@ class ValueTemplater:
         self, exchange: Exchange, leaf: Leaf, earlier: Sequence[Exchange], consumer: Exchange
     ) -> str:
         """Return the placeholder for a value that is the key or name of a record created in the recording, or ""."""
-        for record in reversed(self._records):
+        for record in reversed(self._records_by_spelling[leaf.value]):
             if record.write is not exchange and record.write not in earlier:
                 continue
             if record.key_source and record.write is not exchange and record.is_identified_by(exchange, leaf):
