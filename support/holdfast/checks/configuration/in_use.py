@@ -42,7 +42,7 @@ class PodEnvironment:
 
     def secret_variables(self, secrets: DataByObject) -> dict[str, tuple[str, str]]:
         """Return (Secret, key) for each variable that comes from a Secret, by `envFrom` or by `env`."""
-        variables = {}
+        variables: dict[str, tuple[str, str]] = {}
         for container in self.spec.get("containers", []):
             variables |= _variables_from_whole_secrets(container, secrets)
         for name, reference in secret_references(self.spec).items():
