@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Mapping, Sequence
+from functools import cache
 
 from holdfast.journeys.drafting import wording
 from holdfast.journeys.drafting.draft import CART, Draft, dict_or_empty
@@ -53,6 +54,9 @@ class OwnershipCheck:
     ) -> None:
         self._drafts, self._values = drafts, values
         self._record_by_write = {record.write: record for record in records}
+        # Each request is compared with every record.
+        self._references = cache(self._find_references)
+        self._path_references = cache(lambda exchange: references.path_references(drafts[exchange].action))
         self._nouns: set[str] = set()
         for exchange in drafts:
             self._nouns.update(exchange.nouns)
@@ -140,7 +144,7 @@ class OwnershipCheck:
     def _targets(self, exchange: Exchange, record: CreatedRecord) -> bool:
         """Return whether a record is what a request changes, and not just a value that it stores elsewhere."""
         own = [leaf for leaf in self._references(exchange) if self._names(record, leaf)]
-        in_path = references.path_references(self._drafts[exchange].action)
+        in_path = self._path_references(exchange)
         if in_path and in_path[-1] in own:
             return _is_in_same_collection(exchange, record, in_path[-1])
         if exchange.method == "PUT" and any(int in map(type, leaf.steps) for leaf in own):
@@ -162,7 +166,7 @@ class OwnershipCheck:
         sources = filter(None, [record.write, record.read, *record.completions])
         return any(self._values.keeps[source].keys() & set(placeholders(leaf.value)) for source in sources)
 
-    def _references(self, exchange: Exchange) -> list[Leaf]:
+    def _find_references(self, exchange: Exchange) -> list[Leaf]:
         action = self._drafts[exchange].action
         return [*references.path_references(action), *references.field_references(exchange, action, self._nouns)]
 
