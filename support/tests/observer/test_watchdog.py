@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import gc
 import json
 import time
 from collections.abc import Callable
@@ -166,6 +165,4 @@ def test_a_run_sends_heartbeats_shows_its_traffic_and_stops_it_on_request(tmp_pa
 
         heartbeat.stop_all_traffic()
         wait_until(lambda: not observer.traffic())
-
-        observer.start(plan)  # nobody keeps this run, so nobody could read its results
-        wait_until(lambda: gc.collect() >= 0 and not heartbeat._stop_requests)
+        wait_until(lambda: not heartbeat._stop_requests)

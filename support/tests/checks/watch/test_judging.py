@@ -15,11 +15,14 @@ from holdfast.base.explanation import Explanation
 from holdfast.checks.watch import judging
 from holdfast.checks.watch.change import ChangeIncident, ChangeResult, assert_deployment_complete
 from holdfast.report.model import read_run
+from holdfast.report.outages import fault_outages_of
 from holdfast.report.verdict import judge, read_results
 from holdfast.report.watch_figures import watch_figures
+from holdfast.scenario.judging.outages import publish
 from holdfast.scenario.traffic import Traffic
 from holdfast.scenario.world import World
 from holdfast.verdicts.attempts import Journal
+from support.tests.observer.simulated import PAGE, LoadSheddingServer, capacity_during_fault, simulate
 from support.tests.report.test_one_outcome import result as allure_result
 
 
@@ -182,3 +185,33 @@ def test_a_failed_unseen_or_unfinished_change_is_no_pass(result: dict[str, Any],
     assert verdict(judging.require_settled, world) == settled
     assert verdict(judging.require_end_seen, world) == end_seen
     assert (verdict(assert_deployment_complete, world, 60) == "kept") is not bool(result)
+
+
+@pytest.mark.parametrize("is_watch", [True, False], ids=["a watch", "a scenario"])
+def test_an_outage_under_our_own_load_is_shown(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, is_watch: bool) -> None:
+    attachments = []
+
+    def attach(body: str, name: str, _kind: object) -> None:
+        attachments.append({"name": name, "source": f"{len(attachments)}.json"})
+        (tmp_path / attachments[-1]["source"]).write_text(body)
+
+    monkeypatch.setattr("allure.attach", attach)
+    journal = simulate(LoadSheddingServer(capacity_during_fault(10)), 70)
+    world = watched()
+    world.traffic = Traffic(MagicMock(journal=journal, marks=journal.marks), "", PAGE)
+    world.traffic.running_probes.final_journal = journal
+    world.incident = ChangeIncident(world, world.traffic, None)
+    world.incident.injection = MagicMock(before="fault")
+    result = allure_result("broken") | {"steps": [{"name": "Then it is up", "status": "broken"}]}
+    if is_watch:
+        with pytest.raises(Unknown, match=r"The limit on downtime is 0 s.*own load"):
+            judging.assert_downtime(world, 0)
+        result["steps"][0]["attachments"] = attachments
+    else:
+        publish(world.traffic, fault_injected=True)
+        result["attachments"] = attachments
+
+    shown = fault_outages_of(result, tmp_path)[0]
+    assert shown.outage.failed
+    assert shown.verdict != "broken"
+    assert "own load" in " ".join(shown.remarks)
