@@ -208,13 +208,15 @@ def test_status_lists_deployed_and_scaled_down_systems(
     sleeping = {"metadata": {"annotations": {FORMER_REPLICAS_ANNOTATION: "3"}}}
     where.connect().list = lambda kind, namespace: [sleeping] if namespace == "databases" else []
     monkeypatch.setattr("holdfast.observer.agents.legacy_observer_warnings", lambda _: [])
+    monkeypatch.setattr("holdfast.commands.run_status.describe_runs", lambda _: ["run r1 in shop: active"])
     monkeypatch.setattr("holdfast.faults.intents.read_all", lambda _: [MagicMock(run="r1", target="db-0")])
     monkeypatch.setattr(choice, "choose_and_export", lambda _: where)
     monkeypatch.setattr(
         systems, "deployed_namespaces", lambda _: {"jewelry-shop": "jewelry-shop", "patroni": "databases"}
     )
     assert cli.main(["status"]) == ExitCode.OK
-    shop, patroni, fault = capsys.readouterr().out.splitlines()[1:]
+    shop, patroni, run, fault = capsys.readouterr().out.splitlines()[1:]
+    assert run == "  run r1 in shop: active"
     assert "active fault of run r1: db-0" in fault
     assert "jewelry-shop  awake" in shop
     assert "patroni  asleep" in patroni
