@@ -10,6 +10,24 @@ from pathlib import Path
 from holdfast.programs.commands import CommandFailed, run
 from holdfast_lab.embedded import host
 
+# The hierarchies by which systemd tracks a unit's processes on a host with cgroup v1.
+SYSTEMD_HIERARCHIES = (Path("/sys/fs/cgroup/systemd"), Path("/sys/fs/cgroup/unified"))
+
+
+def _leave_unit() -> list[str]:
+    """Return a command prefix that takes podman, and thus a container's conmon, out of the caller's systemd unit.
+
+    With cgroup v1, podman moves conmon only in the controllers' hierarchies. It would stop the container when the unit
+    ends. For cgroup v2, see `nodes.move_conmon_to_nodes_cgroup`.
+    """
+    prefix: list[str] = []
+    for hierarchy in SYSTEMD_HIERARCHIES:
+        if (hierarchy / "cgroup.procs").exists():
+            cgroup = hierarchy / "holdfast/conmon"
+            cgroup.mkdir(parents=True, exist_ok=True)
+            prefix += ["sh", "-c", 'echo 0 > "$0" && exec "$@"', str(cgroup / "cgroup.procs")]
+    return prefix
+
 
 @dataclass(frozen=True)
 class Container:
@@ -77,7 +95,8 @@ class Podman:
     def __call__(self, *args: str | Path, within: float | None = 120, check: bool = True) -> str:
         """Run podman and return its output. The default timeout (`within`) is ten times the slowest measured call."""
         flags = [*self.storage_flags(), "--tmpdir", str(self.run_root / "libpod")]
-        return run(["podman", *flags, *args], env=self.env(), within=within, check=check).stdout
+        prefix = _leave_unit() if args[:2] == ("run", "--detach") else []
+        return run([*prefix, "podman", *flags, *args], env=self.env(), within=within, check=check).stdout
 
     def containers(self) -> list[Container]:
         """Return all containers in this storage, or an empty list if the storage cannot be read."""
