@@ -16,13 +16,29 @@ from typing import Any
 
 from behave.configuration import read_configuration
 from behave.exception import ConfigError, InvalidFileLocationError, InvalidFilenameError
-from behave.runner_util import collect_feature_locations
+from behave.runner_util import FeatureListParser, collect_feature_locations
 
+from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.paths import BEHAVE_CONFIG_FILES, workspace_dir
+from holdfast.base.text import NotUtf8, decode
 
 _MALFORMED = (ConfigError, configparser.Error, argparse.ArgumentTypeError, KeyError, TypeError, ValueError)
 
 _language_of_run: str | None = None
+
+
+def _read_feature_list(filename: str) -> list[Any]:
+    """Return the locations in a list of features, such as `@rerun.txt`. Raise Refusal if it is not UTF-8."""
+    file = filename.removeprefix("@")
+    if not os.path.isfile(file):
+        raise FileNotFoundError(file)
+    try:
+        return list(FeatureListParser.parse(decode(Path(file).read_bytes()), os.path.dirname(file) or "."))
+    except NotUtf8 as error:
+        raise Refusal(f"The list of features {file} cannot be read: {error}.", "", ExitCode.USAGE) from error
+
+
+FeatureListParser.parse_file = staticmethod(_read_feature_list)  # behave has no setting for the encoding
 
 
 def use_language(language: str | None) -> None:
