@@ -11,6 +11,7 @@ import pytest
 from holdfast.base.errors import Broken, Refusal
 from holdfast.faults.releases import RolloutFault
 from holdfast.journeys import data_loss_window, once, repeated
+from holdfast.observer import leftovers
 from holdfast.profiles import Profile
 from holdfast.scenario.injection import injector as fault_injection
 from holdfast.scenario.injection.injector import InjectedFault, Injector
@@ -52,6 +53,22 @@ def test_a_reused_key_is_not_deleted_even_without_a_ledger_check(lab, actions, c
     of(lab, 1)[0]["reference"] = THEIRS
     assert (scenario.run_clean_ups(), [order["reference"] for order in lab.shop.orders]) == ([], [THEIRS])
     assert caveats[0].startswith("Clean-up skipped 1 record that the website no longer shows")
+
+
+@pytest.mark.parametrize("actions", [API, with_action_keys(API, ORDERS, undone_by=None)], ids=["undone", "not undone"])
+def test_lost_records_that_are_not_deleted_count_as_leftovers(lab, actions):
+    scenario = stopped(lab, actions)
+    traffic = scenario.world.traffic
+    for seq in (1, 2, 3):
+        of(lab, seq)[0]["reference"] = "stored, but no longer found"
+    traffic.gone.update(scenario.ledger().lost)
+    assert (len(traffic.gone), scenario.run_clean_ups()) == (3, [])
+    (notice,) = leftovers.notices(lab.cluster.config_maps, "x")
+    if actions is API:
+        assert (len(lab.shop.orders), "up to 3 records" in notice) == (3, True)
+    else:
+        assert f"about {len(lab.shop.orders) - 3} records" in notice
+        assert "Whether 3 more writes are stored is unknown" in notice
 
 
 def test_nothing_is_deleted_after_all_keys_were_reused(lab):

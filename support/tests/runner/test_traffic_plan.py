@@ -56,6 +56,12 @@ def scenario_of(*steps: str) -> Any:
     ]
 
 
+@pytest.mark.parametrize("data", ["has confirmed", "has copied to a replica", "has saved to disk"])
+def test_every_check_for_a_caches_lost_writes_gets_writers(data: str) -> None:
+    steps = (BROWSING, "When the primary cache server crashes", f"Then the data that the cache {data} is still there")
+    assert list(plan_of(scenario_of(*steps), PROFILE).added_streams) == ["cache"]
+
+
 def test_the_table_names_only_step_functions_that_exist() -> None:
     functions = {definition.func.__name__ for definitions in registry.steps.values() for definition in definitions}
     assert set(STEPS) <= functions

@@ -115,7 +115,7 @@ def test_confirmed_rows_are_read_back_from_every_member(lab: MysqlLab, account: 
         ({"user": "metered"}, {}, "MAX_CONNECTIONS_PER_HOUR 100,", ""),
         ({"user": "narrow"}, {}, " 3 connections", ""),
         ({}, {"galera": True}, "", "Remove `galera`"),
-        ({}, {"tls": True}, "", "Set `tls`"),
+        ({}, {"tls": True}, "", "Enable TLS"),
     ],
     ids=[
         "password",
@@ -368,7 +368,7 @@ def test_a_teams_table_of_the_same_name_is_neither_written_nor_dropped(lab: Mysq
 
 
 def test_an_external_database_is_tested_through_its_address_alone(lab: MysqlLab) -> None:
-    entry = {"external": {"host": f"orders.{STORES_NAMESPACE}", "port": lab.port}}
+    entry = {"external": {"host": f"orders.{STORES_NAMESPACE}", "port": lab.port}, "tls": False}
     world = lab.scenario({"user": "blind"}, **entry)
     store: Any = world.installation.database
     assert (store.try_out(), store.risks(Deadline(10)), len(store.identities())) == ([], [], 1)

@@ -104,7 +104,7 @@ def test_the_writer_follows_a_failover(servers: LocalRedis) -> None:
     assert cache.leading_pod().name == "redis-1"
     assert write(traffic) == ("uncopied", "redis-1")
     kept = read_back(cache, traffic, "redis-1")
-    assert (kept.clean, kept.confirmed) == (True, 1)
+    assert (kept.clean, kept.confirmed) == (True, sum(attempt.ok for attempt in traffic.run.attempts()))
     servers.kill(2)
     assert [write(traffic)[0] for _ in ADDRESSES] == ["uncopied"] * 2, "whichever Sentinel is asked first"
     servers.kill(3)

@@ -121,7 +121,7 @@ def test_after_an_operator_failover_writes_are_accepted_but_not_replicated(serve
     assert leadership_problems(cache) == ["redis-1 has 0 online replicas instead of 1"]
     assert write(cache.write()) == ("uncopied", "redis-1")
     kept = read_back(cache, traffic, "redis-1")
-    assert (kept.clean, kept.confirmed) == (True, 1)
+    assert (kept.clean, kept.confirmed) == (True, sum(attempt.ok for attempt in traffic.run.attempts()))
 
 
 @pytest.mark.parametrize(

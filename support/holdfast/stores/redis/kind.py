@@ -271,11 +271,5 @@ KIND = Kind(
     asks={"watcher_apart": sentinels.why_no_sentinel_can_stop, "freezing": _why_servers_cannot_freeze},
     victims=VICTIMS,
     outside=ExternalRedis,
-    words={
-        "Keepsake": {
-            "value": durability.compare_stored_value,
-            tolerated_loss.REPLICATED_DATA: tolerated_loss.check_replicated_data,
-            tolerated_loss.DATA_ON_DISK: tolerated_loss.check_data_on_disk,
-        }
-    },
+    words={"Keepsake": {"value": durability.compare_stored_value, **tolerated_loss.PHRASES}},
 )

@@ -7,6 +7,7 @@ the cache has confirmed is still there` make no allowance for that.
 from __future__ import annotations
 
 from dataclasses import replace
+from functools import partial
 
 from holdfast.base.waiting import Deadline
 from holdfast.failover.failover import Failover
@@ -24,14 +25,14 @@ DATA_ON_DISK = "data that the cache has saved to disk"
 _FSYNC_DELAY_S = 2.0  # how long `appendfsync everysec` may postpone a write to the file while an fsync is running
 
 
-def check_replicated_data(world: World) -> Comparison:
+def check_replicated_data(world: World, noun: str = CACHE) -> Comparison:
     """Read the scenario's writes back, and report the lost ones that a replica had acknowledged."""
-    return replace(check_confirmed_data(world, CACHE, may_be_lost=_unreplicated_writes), name=REPLICATED_DATA)
+    return replace(check_confirmed_data(world, noun, may_be_lost=_unreplicated_writes), name=REPLICATED_DATA)
 
 
-def check_data_on_disk(world: World) -> Comparison:
+def check_data_on_disk(world: World, noun: str = CACHE) -> Comparison:
     """Read the scenario's writes back, and report the lost ones that `appendfsync` requires to have been on disk."""
-    return replace(check_confirmed_data(world, CACHE, may_be_lost=_unsynced_writes), name=DATA_ON_DISK)
+    return replace(check_confirmed_data(world, noun, may_be_lost=_unsynced_writes), name=DATA_ON_DISK)
 
 
 def _confirmed_writes(incident: Incident) -> list[Attempt]:
@@ -61,3 +62,10 @@ def _unsynced_writes(incident: Incident) -> list[Attempt]:
     since = incident.fault_started_at - _FSYNC_DELAY_S
     writes = _confirmed_writes(incident)
     return [write for write in writes if since <= write.end and write.start <= incident.injected_at]
+
+
+# The phrases of the step "the ... is still there". The traffic plan reads `noun` to know which writers it needs.
+PHRASES = {
+    REPLICATED_DATA: partial(check_replicated_data, noun=CACHE),
+    DATA_ON_DISK: partial(check_data_on_disk, noun=CACHE),
+}
