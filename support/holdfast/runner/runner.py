@@ -312,10 +312,11 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
         if not self.uses_holdfast:
             return
         applicable = self._applicable_features(self.features)
-        if self._has_no_paths:
+        is_plain_behave = self._has_no_paths and unrequested_faults.FROM_HOLDFAST not in self.config.userdata
+        if is_plain_behave:
             unrequested_faults.deselect_under_plain_behave(applicable, self.config, sys.stdout.write)
         unrequested_faults.reject_selection_by_team_tags(
-            applicable, self.config, names_paths=not self._has_default_paths
+            applicable, self.config, names_paths=not self._has_default_paths, is_plain_behave=is_plain_behave
         )
 
     def _bind_targets_without_cluster(self) -> None:
@@ -332,9 +333,7 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
         """Raise Refusal if a step would be left out or cannot be done, and then report the undefined steps too."""
         errors = list(mistakes.steps_in_descriptions(features, the_step_registry))
         for feature in features:
-            for warning in mistakes.steps_without_scenario(feature, the_step_registry):
-                if warning not in errors:
-                    sys.stderr.write(f"Warning: {warning}\n")
+            errors += mistakes.steps_without_scenario(feature, the_step_registry)
         if self.uses_holdfast:
             errors += find_step_mistakes(self.features, self.config, the_step_registry)
         if errors:

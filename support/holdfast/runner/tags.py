@@ -13,6 +13,7 @@ import tomllib
 from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass
 from datetime import date
+from fnmatch import fnmatchcase
 from functools import cache
 from pathlib import Path
 from typing import Any, Literal
@@ -341,7 +342,8 @@ def parse_selection(expressions: Sequence[str], unexpanded: Collection[str] = ()
         return f"({alternatives})"
 
     expanded = [re.sub(r"[^\s()]+", expand_alias, expression) for expression in expressions if expression]
-    if not any("nightly" in expression for expression in expanded):
+    words = re.findall(r"[^\s()@]+", " ".join(expanded))
+    if not any("nightly" in word and fnmatchcase("nightly", word) for word in words):
         expanded.append("not @nightly")
     return make_tag_expression(expanded, TagExpressionProtocol.V2)
 

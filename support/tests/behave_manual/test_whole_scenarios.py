@@ -57,6 +57,26 @@ def test_a_path_says_whose_scenarios_a_shared_tag_means(project, dry_run):
     assert project.statuses() == [("Closing", "passed"), ("Opening", "passed")]
 
 
+def test_an_everyday_tag_of_the_team_adds_no_shipped_fault_to_plain_behave(project, dry_run):
+    project.write("features/till.feature", f"@critical\n{FEATURE}")
+    assert "To run both, use `holdfast test`" in dry_run("behave --tags @critical", ExitCode.USAGE)
+    assert KILL in dry_run("holdfast test --tags @critical")
+
+
+def test_a_tag_that_only_contains_the_word_nightly_does_not_select_nightly_scenarios(project):
+    project.write("features/night.feature", f"@nightly\n{FEATURE.replace('Till', 'Night')}")
+    project.write("features/report.feature", f"@nightly-report\n{FEATURE.replace('Till', 'Report')}")
+    output = project.run("behave --dry-run --tags 'not @nightly-report'")
+    assert "Feature: Till" in output
+    assert "Feature: Night" not in output
+
+
+def test_steps_without_a_scenario_line_stop_the_run(project):
+    lost_steps = "Feature: Till\n  Then no requests fail\n  And the error rate stays below 1 %\n"
+    project.write("features/till.feature", FEATURE.replace("Feature: Till\n", lost_steps))
+    assert 'Write a line "Scenario: ..." above it' in project.run("behave", ExitCode.USAGE)
+
+
 def test_a_shared_tag_selects_harmless_shipped_scenarios_too(project, dry_run):
     project.write("features/till.feature", f"@journey\n{FEATURE}")
     output = dry_run("holdfast test --profile notes --tags @journey")

@@ -57,20 +57,17 @@ def steps_in_descriptions(features: Iterable[Any], step_registry: StepRegistry) 
 
 
 def steps_without_scenario(feature: Any, step_registry: StepRegistry) -> Iterator[str]:
-    """Yield a warning for each of two description lines in a row that are whole steps, in any wording.
-
-    It is no error, because earlier releases ran such a feature.
-    """
-    warnings = {}
+    """Yield an error for each of two description lines in a row that are whole steps, in any wording."""
+    errors = {}
     keywords = _keywords(feature, (*_STEP_TYPES, "and", "but"))
     for element, line, text in _description_lines(feature):
         first, _, rest = text.partition(" ")
         steps = (Step(feature.filename, line, first, kind, rest) for kind in _STEP_TYPES)
         if first in keywords and any(readings_of(step, step_registry) for step in steps):
-            warnings[line] = f"{_not_run_message(element, line, text)} {_ADD_SCENARIO}"
-    for line, warning in warnings.items():
-        if line - 1 in warnings or line + 1 in warnings:
-            yield warning
+            errors[line] = f"{_not_run_message(element, line, text)} {_ADD_SCENARIO}"
+    for line, error in errors.items():
+        if line - 1 in errors or line + 1 in errors:
+            yield error
 
 
 def _can_have_steps(element: Any) -> bool:

@@ -6,6 +6,8 @@ import re
 from collections.abc import Callable, Sequence
 from typing import Any
 
+from allure_commons.types import Severity
+
 from holdfast.base.catalogue import document_items
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.feature_files import team_tags_as_written
@@ -19,6 +21,7 @@ from holdfast.runner.tags import declared_team_tags, parse_selection, tags_in
 from holdfast.runner.workspace import display_location
 
 FROM_HOLDFAST = "holdfast_command"  # for behave's -D: one of holdfast's commands has started behave
+_EVERYDAY_TAGS = {"nightly", "slow", *(severity.value for severity in Severity)}
 
 
 def deselect_under_plain_behave(features: Sequence[Any], config: Any, write: Callable[[str], object]) -> None:
@@ -27,9 +30,7 @@ def deselect_under_plain_behave(features: Sequence[Any], config: Any, write: Cal
     A behave project has such commands in its pipeline before it adopts holdfast. A selection that only excludes, such
     as "not @slow", asks for nothing.
     """
-    if FROM_HOLDFAST in config.userdata or config.name or allure_plan.plan_file():
-        return
-    if not config.tag_expression.check([]):
+    if config.name or allure_plan.plan_file() or not config.tag_expression.check([]):
         return
     faults = [
         scenario for scenario in _shipped_faults(features, config) if on_request.TAG not in scenario.effective_tags
@@ -43,10 +44,13 @@ def deselect_under_plain_behave(features: Sequence[Any], config: Any, write: Cal
         )
 
 
-def reject_selection_by_team_tags(features: Sequence[Any], config: Any, *, names_paths: bool) -> None:
+def reject_selection_by_team_tags(
+    features: Sequence[Any], config: Any, *, names_paths: bool, is_plain_behave: bool
+) -> None:
     """Raise Refusal if a shipped fault is selected only by a tag that may have been meant for the team's scenarios.
 
     That is a topic or a script's fallback tag that the team uses too, or a topic that only a wildcard matches.
+    For plain behave without paths, it is also an everyday tag such as @critical that the team uses too.
     With `names_paths`, the command line names the features. If these have nothing else to select, there is no doubt.
     """
     expressions = expressions_of(config)
@@ -55,6 +59,8 @@ def reject_selection_by_team_tags(features: Sequence[Any], config: Any, *, names
     if not (named_tags and faults):
         return
     shipped_tags = {*TOPICS, *(item.tag for item in document_items() if item.tag_is_fallback)}
+    if is_plain_behave:
+        shipped_tags |= _EVERYDAY_TAGS
     shared_tags = shipped_tags & named_tags & _team_tags(features)
     doubtful_tags = shared_tags | (TOPICS.keys() - named_tags)
     selection = parse_selection(expressions, unexpanded=shared_tags)
@@ -73,6 +79,8 @@ def reject_selection_by_team_tags(features: Sequence[Any], config: Any, *, names
             "Rename your tag. Or pass a path: that of your own features to run only those, or that of a shipped folder "
             "to run only the shipped ones."
         )
+        if shared_tags <= _EVERYDAY_TAGS:
+            remedy += " To run both, use `holdfast test`."
     else:
         topics = " or ".join(f"@{tag}" for tag in sorted(doubtful_tags & fault.effective_tags))
         problem = f"A wildcard in --tags also selects {example}."
