@@ -188,7 +188,7 @@ def test_the_list_of_steps_is_the_same_in_every_process(run: Command, team: Path
 
 def test_plain_behave_takes_the_promised_features_beside_the_teams(run: Command, team: Path) -> None:
     code, text = run("behave --dry-run --tags @smoke")
-    features = [line for line in text.splitlines() if line.startswith("Feature:")]
+    features = [line.partition(" (")[0] for line in text.splitlines() if line.startswith("Feature:")]
     assert code == ExitCode.OK, text
     assert {"Feature: Our own promises", "Feature: A website at its public address"} <= set(features)
     assert not [title for title in features if "database" in title or "shop" in title]
