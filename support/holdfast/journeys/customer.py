@@ -117,7 +117,7 @@ class Customer:
                 how_often = "once" if times == 1 else f"{times} times"
                 attach_caveat(
                     f"Customers of {describe_website(self.system)} lost their session, so holdfast signed in again "
-                    f'{how_often}. To treat that as a failure, add "Then no customer was signed out".'
+                    f'{how_often}. The step "Then no customer was signed out" treats that as a failure.'
                 )
 
         self.traffic = traffic
