@@ -161,17 +161,18 @@ def test_the_ledger_names_exactly_the_writes_that_are_wrong(
     )
     told = [(name, truth[key]) for key, name in names.items()]
     stored = [(name, write) for name, write in told if write.copies]
-    assert seen.lost == [name for name, write in told if write.outcome == "ok" and not write.copies]
+    acknowledged = ("ok", "uncopied")
+    assert seen.lost == [name for name, write in told if write.outcome in acknowledged and not write.copies]
     assert seen.phantom == [name for name, write in stored if write.outcome in ("fail", None)]
     assert seen.duplicates == [name for name, write in stored if write.copies > 1]
     assert seen.altered == [
         name
         for name, write in stored
-        if write.outcome and (write.spoilt == "checksum" or (write.spoilt and write.outcome == "ok"))
+        if write.outcome and (write.spoilt == "checksum" or (write.spoilt and write.outcome in acknowledged))
     ]
-    counts = Counter(write.outcome for write in attempts)
+    counts = Counter("ok" if write.outcome in acknowledged else write.outcome for write in attempts)
     assert (seen.confirmed, seen.stored) == (counts["ok"], len(stored))
-    assert seen.confirmed_before == sum(write.outcome == "ok" and write.seq < fault for write in attempts)
+    assert seen.confirmed_before == sum(write.outcome in acknowledged and write.seq < fault for write in attempts)
     assert seen.unknown_stored + seen.unknown_absent == len(attempts) - counts["ok"] - counts["fail"]
     wrong, enough = seen.lost + seen.phantom + seen.duplicates + seen.altered, 0 < seen.confirmed_before < counts["ok"]
     assert verdict_of(seen, 1, 1).kind == ("broken" if wrong else "kept" if enough else "unknown")
