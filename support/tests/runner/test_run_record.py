@@ -298,3 +298,13 @@ def test_a_run_whose_command_failed_is_not_green(play, tmp_path: Path) -> None: 
     assert (ended.code, ended.red_in_junit) == (ExitCode.COMMAND_FAILED, 1)
     assert state(tmp_path / "latest") == (True, False)
     assert 'The command "helm" FAILED' in exported(tmp_path / "latest")[0]["issues"][0]["text"]
+
+
+@pytest.mark.parametrize("options", ["", WORKERS.replace("2", "1")])
+def test_a_rerun_also_runs_what_the_stopped_run_has_not_reached(team: Project, options: str) -> None:
+    team.write("features/till.feature", feature("till is stuck", "till is stuck"))
+    team.run(f"behave --stop {options}", ExitCode.PROMISE_BROKEN)
+    ((failed, _),) = team.statuses()
+    steps = ("till is open" if f"No. {n}" == failed else "till is stuck" for n in range(2))
+    team.write("features/till.feature", feature(*steps))
+    assert "1 of 2 scenarios failed" in team.run("holdfast test --failed --no-report", ExitCode.PROMISE_BROKEN)
