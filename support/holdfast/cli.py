@@ -452,10 +452,10 @@ def _parser() -> argparse.ArgumentParser:
     return parser
 
 
-def _parse(arguments: Sequence[str], options: argparse.Namespace | None = None) -> argparse.Namespace:
+def _parse(arguments: Sequence[str], namespace: argparse.Namespace | None = None) -> argparse.Namespace:
     """Parse the command line. Commands that run behave, such as `test`, get unknown arguments in `options.behave`."""
     parser = _parser()
-    options, rest = parser.parse_known_args(arguments, options)
+    options, rest = parser.parse_known_args(arguments, namespace or argparse.Namespace())
     if options.command == "profile" and not options.file and len(rest) == 1 and not rest[0].startswith("-"):
         options.file = rest.pop()  # after an option, argparse takes no optional positional any more
     if rest and "behave" not in options:

@@ -45,7 +45,7 @@ outputs:
     description: The exit code of holdfast.
     value: ${{ steps.finish.outputs.exit-code }}
   verdict:
-    description: "`kept`, `broken` or `inconclusive`, whatever the command's exit code. Empty if nothing was judged."
+    description: "`kept`, `broken` or `inconclusive`. Never `kept` if the command has failed. Empty if nothing was judged."
     value: ${{ steps.finish.outputs.verdict }}
   command-exit-code:
     description: The exit code of the watched command. Empty if it was not run, or has not ended.

@@ -9,9 +9,9 @@ from holdfast.base.errors import Skipped
 from holdfast.base.paths import path_in_workspace
 from holdfast.base.terminal import write
 from holdfast.checks.watch.command_step import run_command
+from holdfast.report.behave_record import FINISHED_IDS_KEY
 from holdfast.runner.console.formatter import ConsoleFormatter
 from holdfast.runner.context_state import world_of
-from holdfast.runner.rerun import FINISHED_IDS_KEY
 
 
 def run_in_scenario(context: Any, name: str) -> None:

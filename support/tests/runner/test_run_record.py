@@ -308,3 +308,9 @@ def test_a_rerun_also_runs_what_the_stopped_run_has_not_reached(team: Project, o
     steps = ("till is open" if f"No. {n}" == failed else "till is stuck" for n in range(2))
     team.write("features/till.feature", feature(*steps))
     assert "1 of 2 scenarios failed" in team.run("holdfast test --failed --no-report", ExitCode.PROMISE_BROKEN)
+
+
+def test_a_list_of_features_in_another_encoding_is_a_refusal(team: Project) -> None:
+    (team.root / "list.txt").write_bytes("features/till.feature\n".encode("utf-16"))
+    assert "list.txt cannot be read: line 1 is not UTF-8" in team.run("behave @list.txt", ExitCode.USAGE)
+    assert state(team.root / "reports/latest") == (True, False)
