@@ -311,6 +311,6 @@ def test_a_rerun_also_runs_what_the_stopped_run_has_not_reached(team: Project, o
 
 
 def test_a_list_of_features_in_another_encoding_is_a_refusal(team: Project) -> None:
-    (team.root / "list.txt").write_bytes("features/till.feature\n".encode("utf-16"))
+    (team.root / "list.txt").write_bytes("features/café.feature\n".encode("cp1252"))
     assert "list.txt cannot be read: line 1 is not UTF-8" in team.run("behave @list.txt", ExitCode.USAGE)
     assert state(team.root / "reports/latest") == (True, False)
