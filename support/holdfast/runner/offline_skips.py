@@ -6,8 +6,8 @@ from collections.abc import Callable, Mapping, Sequence
 from datetime import UTC, datetime
 from typing import Any
 
+from holdfast.failover.store import KINDS
 from holdfast.profiles import Profile
-from holdfast.profiles.stores import KINDS
 from holdfast.profiles.subject import narrow_profile
 from holdfast.runner.feature_targets import target_of_feature
 from holdfast.runner.needs import effective_needs, why_subject_is_protected
