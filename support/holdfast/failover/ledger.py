@@ -22,6 +22,7 @@ from holdfast.clients.sql import SqlError
 from holdfast.failover.base_store import BaseStore, find_any_store, places_to_read, read_member
 from holdfast.failover.failover import Failover
 from holdfast.failover.led_store import LedStore
+from holdfast.observer.agent.runs import ABANDONED_MESSAGE
 from holdfast.profiles.stores import DATABASE
 from holdfast.report.attach import attach_text
 from holdfast.report.caveats import attach_caveat
@@ -112,6 +113,9 @@ def read_everywhere(incident: Incident, noun: str = DATABASE) -> ReadBack:
     store = find_any_store(incident.system, noun)
     recovery = recovery_tracker_of(incident.world)
     _stop_writers(incident, store)
+    journal = traffic.run.journal
+    if ABANDONED_MESSAGE in (journal.end_reason, *(gap.reason for gap in journal.unobserved)):  # a gap, if relayed
+        raise Unknown(f"data loss cannot be checked, because {ABANDONED_MESSAGE}")
     for probe in traffic.running_probes.required_writers:
         if not any(attempt.start >= incident.injected_at for attempt in traffic.attempts(probe)):
             raise Unknown(

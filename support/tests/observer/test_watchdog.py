@@ -7,9 +7,12 @@ import json
 import time
 from collections.abc import Callable
 from http.server import BaseHTTPRequestHandler
+from unittest.mock import MagicMock
 
 import pytest
 
+from holdfast.base.errors import Unknown
+from holdfast.failover import ledger
 from holdfast.observer import heartbeat
 from holdfast.observer.agent import probes, runs, watchdog
 from holdfast.observer.agent.server import AgentServer
@@ -166,3 +169,16 @@ def test_a_run_sends_heartbeats_shows_its_traffic_and_stops_it_on_request(tmp_pa
         heartbeat.stop_all_traffic()
         wait_until(lambda: not observer.traffic())
         wait_until(lambda: not heartbeat._stop_requests)
+
+
+@pytest.mark.parametrize(
+    "event", [{"event": "end", "at": 60}, {"event": "unobserved", "name": "relayed", "start": 25, "end": 90}]
+)
+def test_test_data_that_the_observer_has_removed_is_not_lost(event: dict[str, object], monkeypatch) -> None:
+    incident = MagicMock()
+    incident.traffic.run.journal = Journal()
+    incident.traffic.run.journal.feed(json.dumps({**event, "reason": runs.ABANDONED_MESSAGE}).encode())
+    for name in ("find_any_store", "recovery_tracker_of", "_stop_writers"):
+        monkeypatch.setattr(ledger, name, MagicMock())
+    with pytest.raises(Unknown, match="removed the test data"):
+        ledger.read_everywhere(incident)
