@@ -12,6 +12,7 @@ import os
 import shutil
 import socket
 import subprocess
+import tempfile
 import threading
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
@@ -41,18 +42,19 @@ class CommandSpec:
     environment: Mapping[str, str] = field(repr=False)
     inherits_input: bool = False  # standard input, the terminal, and open files such as those of `<(...)`
 
-    def aimed_at(self, cluster: ClusterChoice, folder: Path) -> CommandSpec:
+    def aimed_at(self, cluster: ClusterChoice) -> CommandSpec:
         """Return the command with the kubeconfig and context of the cluster that holdfast measures.
 
-        No variable selects a context for all tools. So a file in `folder` that holds only `current-context` may come
-        first in KUBECONFIG.
+        No variable selects a context for all tools. So a file that holds only `current-context` may come first in
+        KUBECONFIG. A command that signs in saves its credentials there, so the file is private and not in the results.
         """
         files = list(cluster.files)
         if not files:  # a pod's service account
             return self
         if read(files).current != cluster.context:
             selection = {"apiVersion": "v1", "kind": "Config", "current-context": cluster.context}
-            files.insert(0, write_atomically(folder.absolute() / "current-context.yaml", json.dumps(selection)))
+            folder = Path(tempfile.mkdtemp(prefix="holdfast-context-"))  # it stays: the command may outlive holdfast
+            files.insert(0, write_atomically(folder / "current-context.yaml", json.dumps(selection)))
         environment = {**self.environment, "KUBECONFIG": os.pathsep.join(map(str, files))}
         environment.pop("HELM_KUBECONTEXT", None)  # it would override the current context
         if "HOLDFAST_KUBECONFIG" in environment or "HOLDFAST_CONTEXT" in environment:  # for `holdfast kubectl`

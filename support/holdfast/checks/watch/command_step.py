@@ -66,7 +66,7 @@ def run_command(world: World, name: str, scenario_id: str, show: Show) -> None:
     mask_secrets(*secrets_in_arguments(spec.arguments))
     file = _record_file_for(world, spec, scenario_id)
     _claim(world, file, name)
-    spec = spec.aimed_at(choose_cluster(), results_dir())
+    spec = spec.aimed_at(choose_cluster())
     command = TeamCommand(spec, file, lambda: read_secrets(world.suite.cluster, profile.namespaces).values())
     with _reporting_if_not_run(command, file), contextlib.ExitStack() as signal_handlers:
         _prepare(world, spec)

@@ -139,7 +139,7 @@ class Watch:
         cluster = choice.choose_cluster().connect()
         if self._spec:
             file = record_file(self._results, "watch")
-            spec = self._spec.aimed_at(choice.choose_cluster(), run_dir)
+            spec = self._spec.aimed_at(choice.choose_cluster())
             self._command = TeamCommand(spec, file, self._secret_reader(cluster))
             self._command.record.save(file)
         seconds = parse_duration(self._request.period or "0s")

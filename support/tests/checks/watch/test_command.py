@@ -234,9 +234,11 @@ def test_the_command_gets_the_watched_kubeconfig_and_context(tmp_path: Path, con
     environment = {"KUBECONFIG": "elsewhere", "HELM_KUBECONTEXT": "elsewhere", "TAG": "2"}
     watched = ClusterChoice({}, [kubeconfig], context, "", MagicMock(), "")
 
-    given = CommandSpec("helm", ["helm"], tmp_path, environment).aimed_at(watched, tmp_path).environment
+    given = CommandSpec("helm", ["helm"], tmp_path, environment).aimed_at(watched).environment
 
     merged = read([Path(file) for file in given["KUBECONFIG"].split(os.pathsep)])
     assert merged.resolve_context("").cluster["server"] == f"https://{context}.test"
     assert given.keys() == {"KUBECONFIG", "TAG"}
+    first_file = Path(given["KUBECONFIG"].split(os.pathsep)[0])
+    assert first_file == kubeconfig or first_file.parent.stat().st_mode & 0o077 == 0
     assert json.loads(kubeconfig.read_text()) == contents
