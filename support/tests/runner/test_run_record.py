@@ -244,6 +244,13 @@ def test_a_run_that_was_killed_before_its_first_result_has_no_report(reports: Pa
     assert state(reports / "latest") == (False, False)
 
 
+def test_an_earlier_run_can_be_named_after_a_refused_one(reports: Path, monkeypatch) -> None:
+    with run_record.recording(None) as record:
+        record.end_without_results("The tests could not begin.")
+    monkeypatch.setenv(folders.RUN_DIR_VARIABLE, str(reports / "runs/earlier"))
+    assert run._run_to_report() == reports / "runs/earlier"
+
+
 def test_a_damaged_record_does_not_bring_back_an_earlier_run(reports: Path) -> None:
     (reports / "latest").mkdir()
     (reports / "latest/run.json").touch()

@@ -246,7 +246,7 @@ def rebuild_report() -> int:
 def _run_to_report() -> Path:
     """Return the folder of the run to report on. Raise Refusal if it has no results: no earlier run stands in."""
     last, requested = run_record.read_last_run(), folders.run_dir_from_environment()
-    if last is None or (requested and last.folder and not last.is_in(requested)):
+    if last is None or (requested and last.id and not last.is_in(requested)):
         run_dir = report.newest_results().parent
         if not folders.has_results(run_dir):
             problem = f"There are no results in {run_dir / 'results'}."
