@@ -9,7 +9,7 @@ import psycopg
 import pytest
 
 from holdfast.observer.agent.sql import PostgresConnection, PostgresLogin
-from holdfast.stores.postgres.probe import _MAX_PGPOOL_SESSIONS, _AbandonedCommits
+from holdfast.stores.postgres.probe import _MAX_PGPOOL_SESSIONS, DirectProbe, _AbandonedCommits
 from support.tests.patience import HUNG_S
 from support.tests.stores.lab import wait_until
 from support.tests.stores.postgres_lab import writing
@@ -105,6 +105,23 @@ def test_behind_pgpool_nothing_is_terminated_and_only_a_few_sessions_get_stuck(m
     finally:
         members.configure("synchronous_standby_names", '"db-1"')
         members.synchronous()
+
+
+def test_a_write_that_waits_in_vain_behind_a_working_pgpool_is_no_failure(monkeypatch):
+    async def write_while_no_session_is_free():
+        probe = DirectProbe({"name": "direct", "rate": 20, "table": "test", "ledger": "run"})
+        monkeypatch.setattr(probe._abandoned_commits, "reserve_session", wait_in_vain)
+        during_an_outage = await probe.attempt(0)
+        connection = Mock(ask=AsyncMock(return_value=(["member", "timeline"], [("db-0", "1")])))
+        beside_a_success, _ = await asyncio.gather(probe.attempt(1), probe._insert(connection, 2))
+        return during_an_outage.outcome, beside_a_success.outcome
+
+    async def wait_in_vain():
+        await asyncio.sleep(0)
+        return False
+
+    monkeypatch.setattr(PostgresLogin, "from_settings", Mock())
+    assert asyncio.run(write_while_no_session_is_free()) == ("fail", "unsent")
 
 
 def test_the_termination_is_tried_again_if_the_server_is_full(monkeypatch):

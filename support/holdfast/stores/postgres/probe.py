@@ -35,7 +35,7 @@ WHERE wait_event = 'SyncRep' AND strpos(query, %s) > 0 AND query_start < now() -
 _TERMINATION_DELAY_S = 0.1  # until the server, too, sees the statement as older than its timeout
 _MAX_PGPOOL_SESSIONS = 8  # a quarter of Pgpool's default pool, which the applications share
 # Writes a commit record without waiting for a replica. The replica's reply to it releases the commits that do wait.
-_WAKE_REPLICA = "SELECT txid_current()"
+_WAKE_REPLICA = "/*NO LOAD BALANCE*/ SELECT txid_current()"  # Pgpool takes this function for a read
 _MAX_TERMINATION_TRIES = 5  # after the last timeout; a try fails if the server is down or has no free connection
 
 
@@ -81,7 +81,7 @@ class _AbandonedCommits:
         if self._is_pgpool is None and self._open_sessions > _MAX_SPARE_CONNECTIONS:
             self._start_task()  # by the first timeout, Pgpool's pool would be full
         try:
-            async with asyncio.timeout(self._connect_s):
+            async with asyncio.timeout(self._statement_s):  # a working database confirms another write by then
                 while not self.has_free_session:
                     self._session_ended.clear()
                     await self._session_ended.wait()
@@ -160,7 +160,7 @@ class DirectProbe(LedgerProbe):
     def __init__(self, spec: Mapping[str, Any]) -> None:
         self._connect_s = float(spec.get("connect_s", 1.0))  # seconds until connected
         self._statement_s = float(spec.get("statement_s", 2.0))  # seconds until confirmed
-        super().__init__(spec, self._connect_s + self._statement_s)
+        super().__init__(spec, self._connect_s + 2 * self._statement_s)  # it may first wait for a session
         self._account = PostgresLogin.from_settings(spec)
         self._abandoned_commits = _AbandonedCommits(self._account, self._connect_s, self._statement_s)
         insert_sql = _INSERT.format(table=spec["table"], server=spec.get("server", "member"))
@@ -169,13 +169,17 @@ class DirectProbe(LedgerProbe):
         self._opening = 0  # extra attempts in progress on a new connection
         self._last_opened_at = -math.inf
         self._running_statements = 0
+        self._confirmed_count = 0
         self._reuses_connection = bool(spec.get("keeps"))  # for scheduled attempts too, as long as it works
         self._max_reuse_s = math.inf if self._reuses_connection else _MAX_REUSE_S
         self._keep_idle_until = math.inf if self._reuses_connection else 0.0  # each extra attempt extends this
 
     async def attempt(self, seq: int) -> Result:
         """Insert the row with sequence number `seq`, and return the outcome."""
+        confirmed_before = self._confirmed_count
         if not await self._abandoned_commits.reserve_session():
+            if self._confirmed_count > confirmed_before:  # the database works, so only our own limit is in the way
+                return Result("unsent")
             return Result("fail", f"not sent: {_MAX_PGPOOL_SESSIONS} earlier writes are still stuck behind Pgpool")
         try:
             requested_at = time.monotonic()
@@ -277,6 +281,7 @@ class DirectProbe(LedgerProbe):
             state = error.sqlstate or ""
             is_definite = bool(state) and not state.startswith(_CONNECTION_ENDED)
             return Result("fail" if is_definite else "info", f"{state} {_first_line(error)}".strip(), sent=sent)
+        self._confirmed_count += 1
         return Result("ok", answered_by=str(rows[0][0]), timeline=str(rows[0][1]), sent=sent)
 
     def close(self) -> None:
