@@ -51,7 +51,7 @@ metrics:  # scenarios tagged @needs.metrics. Without it, the report shows no res
 
 causes:  # optional. Without it, an IngressClass without a controller cannot be confirmed, and only Ingresses are read
   web_anywhere:
-    list: [ingressclasses]
+    list: [ingressclasses, services]  # a load balancer's IP address is inside the cluster if a Service has it
   web:
     list: [httproutes, ingressroutes, routes]
 

@@ -65,6 +65,11 @@ def test_nothing_can_be_changed_cluster_wide_without_an_opt_in(name: str) -> Non
     assert changes(loaded(name).model_copy(update={"allow": others, "lacks": Lacks()})) == set()
 
 
+def test_the_role_for_a_website_can_find_the_service_of_its_load_balancer() -> None:
+    rights = granted(rbac.manifest([(MINIMAL["web"], rbac.permission_groups())]))
+    assert ("list", "services") in {(verb, resource) for place, _, resource, verb, _ in rights if place is None}
+
+
 def test_only_the_labs_fixtures_ship_with_a_cluster_wide_opt_in() -> None:
     assert {name.partition("/")[0] for name in SHIPPED if changes(loaded(name))} == {"setups"}
 
