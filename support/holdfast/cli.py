@@ -5,6 +5,7 @@ from __future__ import annotations
 import argparse
 import contextlib
 import os
+import re
 import signal
 import sys
 from collections.abc import Callable, Iterator, Sequence
@@ -25,6 +26,7 @@ DESCRIPTION = (
 )
 
 _NOTIFY_VARIABLE = "HOLDFAST_NOTIFY"
+_LOCAL_HTTP_URL = re.compile(r"http://(localhost|127\.0\.0\.1|\[::1\]|[\w.-]+\.svc(\.cluster\.local)?)(:\d+)?(/|$)")
 
 
 def _test(options: argparse.Namespace) -> int:
@@ -223,10 +225,10 @@ def _positive_int(text: str) -> int:
 
 
 def _webhook_url(text: str) -> str:
-    """Validate the value of --notify, which must be empty or an HTTP(S) URL."""
-    if text and not text.startswith(("https://", "http://")):
+    """Validate the value of --notify. The URL is a credential, so it may leave the cluster only over TLS."""
+    if text and not (text.startswith("https://") or _LOCAL_HTTP_URL.match(text)):
         # The URL is a secret, so the message must not repeat it.
-        raise argparse.ArgumentTypeError("the URL must start with https:// or http://")
+        raise argparse.ArgumentTypeError("the URL must start with https://, unless its host is localhost or *.svc")
     return text
 
 

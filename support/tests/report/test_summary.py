@@ -105,8 +105,9 @@ def test_the_chat_is_notified_of_a_run_that_cannot_start(
     )
 
 
-def test_an_invalid_webhook_url_is_rejected_without_showing_it(capsys: pytest.CaptureFixture[str]) -> None:
+@pytest.mark.parametrize("start", ["chat.example.org", "http://chat.example.org", "http://localhost.example.org"])
+def test_an_invalid_webhook_url_is_rejected_without_showing_it(start: str, capsys: pytest.CaptureFixture[str]) -> None:
     with pytest.raises(SystemExit):
-        cli.main(["test", "--notify", "chat.example.org/secret"])
+        cli.main(["test", "--notify", f"{start}/secret"])
     assert "the URL must start with https://" in (told := capsys.readouterr().err)
     assert "secret" not in told
