@@ -78,6 +78,9 @@ def end(record: RunRecord, config: Any, code: int, explanation: str = "See the c
     if code == ExitCode.NO_DISK_SPACE:  # results are missing, so the run stays unfinished
         return
     if not folders.has_results(record.folder):
+        if code == ExitCode.OK:  # the run has passed without holdfast's formatter, so JUnit must not show an error
+            while record.junit_files:
+                record.junit_files.pop().unlink(missing_ok=True)
         record.end_without_results(no_results_message(code))
         return
     if code not in (ExitCode.OK, ExitCode.NOTHING_RUN) and not read_failed_results(results):

@@ -321,3 +321,10 @@ def test_a_list_of_features_in_another_encoding_is_a_refusal(team: Project) -> N
     (team.root / "list.txt").write_bytes("features/café.feature\n".encode("cp1252"))
     assert "list.txt cannot be read: line 1 is not UTF-8" in team.run("behave @list.txt", ExitCode.USAGE)
     assert state(team.root / "reports/latest") == (True, False)
+
+
+def test_a_passing_run_without_our_formatter_leaves_no_junit_error(project: Project) -> None:  # noqa: F811
+    project.write("behave.ini", "[behave]\nrunner = holdfast.runner.runner:HoldfastRunner\n")
+    project.write("environment.py", "")
+    project.run("behave --junit")
+    assert [file for file in project.root.rglob("*.xml") if "<error" in file.read_text()] == []
