@@ -46,7 +46,10 @@ def _is_service_name(cluster: Cluster, host: str, resolve: Resolve) -> bool:
     try:
         service = find(cluster, "services", match["name"], match["namespace"])
     except Forbidden:  # such as the Service of another team's gateway, or example.org
-        return bool(resolve(f"{match['name']}.{match['namespace']}.svc"))
+        services = try_list(cluster, "services", match["namespace"])
+        if services is None:  # it may be an ExternalName
+            return False
+        service = next((body for body in services if body["metadata"]["name"] == match["name"]), {})
     if not service:
         return match.re is _SERVICE_NAME  # it leads nowhere, whereas a short name may be a public domain
     return _leads_to_pods(cluster, service)

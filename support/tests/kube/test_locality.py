@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from typing import Any
+from unittest.mock import MagicMock
 
 import pytest
 
@@ -10,7 +11,7 @@ from holdfast.kube.errors import Forbidden, NotFound
 from holdfast.kube.locality import is_in_cluster
 
 DNS = {
-    "traefik.gateway.svc": ["10.96.0.9"],
+    "traefik.gateway.svc": ["10.96.0.9"],  # not readable, so it may be an ExternalName
     "site.shop.svc": ["10.96.0.5"],
     "site.shop.svc.corp.internal": ["10.96.0.5"],
     "site.shop.svc.example.org": ["192.0.2.7"],
@@ -65,7 +66,7 @@ def is_inside(host: str) -> bool:
 @pytest.mark.parametrize(
     "host",
     [
-        *("site.shop", "site.shop.svc", "site-0.site.shop.svc.cluster.local", "patroni.shop.svc", "traefik.gateway"),
+        *("site.shop", "site.shop.svc", "site-0.site.shop.svc.cluster.local", "patroni.shop.svc"),
         *("172.18.0.2", "10.96.0.5", "192.0.2.1", "::1", "localhost", "site.shop.svc.corp.internal"),
     ],
 )
@@ -77,8 +78,16 @@ def test_services_of_pods_and_nodes_are_inside(host: str) -> None:
     "host",
     [
         *("example.org", "jewels.shop", "db.example.org", "site.shop.svc.example.org", "db"),
-        *("alias.shop.svc", "rented.shop.svc", "10.96.0.6", "192.0.2.2", "10.0.0.7"),
+        *("alias.shop.svc", "rented.shop.svc", "10.96.0.6", "192.0.2.2", "10.0.0.7", "traefik.gateway.svc"),
     ],
 )
 def test_other_hosts_and_services_that_lead_to_them_are_outside(host: str) -> None:
     assert not is_inside(host)
+
+
+def test_an_account_that_may_only_list_services_can_tell() -> None:
+    cluster = MagicMock(
+        **{"get.side_effect": Forbidden(403, "Forbidden", ""), "list.return_value": OBJECTS["services"]}
+    )
+    assert is_in_cluster(cluster, "site.gateway.svc", [], lambda _: [])
+    assert not is_in_cluster(cluster, "alias.gateway.svc", [], lambda _: [])
