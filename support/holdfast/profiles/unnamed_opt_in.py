@@ -11,9 +11,9 @@ from holdfast.profiles.values import validate_opt_in
 
 
 def convert_data_loss(body: Any, file: Path) -> Any:
-    """Return the raw profile with a bare reason given to its only store or workload.
+    """Return the raw profile with `data_loss: <reason>` rewritten as `{<its only store or workload>: <reason>}`.
 
-    If there are several, nobody can tell which the reason was meant for. It then covers none, and the user is asked.
+    If there are several, the old form is ambiguous. It then covers none, and a warning asks the user to name them.
     """
     allow = body.get("allow") if isinstance(body, dict) else None
     reason = allow.get("data_loss") if isinstance(allow, dict) else None

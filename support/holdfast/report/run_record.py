@@ -213,7 +213,7 @@ def watch_project_dir() -> Iterator[Path]:
     """Yield the folder for the features that a watch generates. Raise Refusal if another watch is using it."""
     latest = folders.latest_dir()
     with ExitStack() as held:
-        with _locked_file(latest):  # a run that begins takes the next lock briefly, and must not pass for a watch
+        with _locked_file(latest):  # or a starting run, which holds the watch lock briefly, would look like a watch
             held.enter_context(_watch_project_lock(latest))
         try:
             yield latest / _WATCH_PROJECT

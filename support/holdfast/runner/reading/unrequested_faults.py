@@ -51,7 +51,8 @@ def reject_selection_by_team_tags(
 
     That is a topic or a script's fallback tag that the team uses too, or a topic that only a wildcard matches.
     For plain behave without paths, it is also an everyday tag such as @critical that the team uses too.
-    With `names_paths`, the command line names the features. If these have nothing else to select, there is no doubt.
+    `names_paths` means that the command line has paths. If such tags account for everything that is selected in those
+    paths, the user must have meant the shipped scenarios, and nothing is raised.
     """
     expressions = expressions_of(config)
     named_tags = set(re.findall(r"[^\s()@]+", " ".join(expressions)))

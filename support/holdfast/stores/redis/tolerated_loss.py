@@ -31,7 +31,7 @@ def check_replicated_data(world: World, noun: str = CACHE) -> Comparison:
 
 
 def check_data_on_disk(world: World, noun: str = CACHE) -> Comparison:
-    """Read the scenario's writes back, and report the lost ones that `appendfsync` requires to have been on disk."""
+    """Read the scenario's writes back, and report the lost ones that `appendfsync` should have flushed to disk."""
     return replace(check_confirmed_data(world, noun, may_be_lost=_unsynced_writes), name=DATA_ON_DISK)
 
 
