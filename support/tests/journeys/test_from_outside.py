@@ -18,7 +18,7 @@ from holdfast.checks import served
 from holdfast.checks.watch.endurance import keep_measuring
 from holdfast.checks.web import outside
 from holdfast.checks.web.skipped_balancer import skipped_balancer
-from holdfast.kube import ApiError
+from holdfast.kube import ApiError, Forbidden
 from holdfast.observer import host_network, joint_run
 from holdfast.observer.clock import ClockReading
 from holdfast.observer.host_network import HostNetwork
@@ -324,7 +324,7 @@ BY_ADDRESS, BY_SERVICE, BY_NODES = {"address": IP}, {"url": "http://shop"}, {}
 def test_from_outside_is_suggested_if_the_observer_bypasses_a_balancer(keys, objects, told):
     def listed(kind, namespace):
         if (kind, namespace) not in objects:
-            raise ApiError(403, "forbidden", "")
+            raise Forbidden(403, "forbidden", "")
         return objects[kind, namespace]
 
     site = Web.model_validate({"url": "http://shop.test", **keys})

@@ -56,6 +56,7 @@ _MAY_NAME_STORES = {
     "holdfast/observer/agent/sql.py": "is the PostgreSQL client of the agent",
     "holdfast/observer/agent/queries.py": "keeps the short names of the queries of earlier releases",
     "holdfast/observer/bundle.py": "`Observer.ask_redis` works for any profile, so its client is always sent",
+    "holdfast/scenario/guards/failover_managers.py": "lists the failover managers that are known to lose data",
 }
 # The only files of the examples that may import internal modules. The docstring of each says why.
 _MAY_USE_INTERNALS = (
