@@ -10,7 +10,7 @@ from holdfast.observer import presence
 from holdfast.observer.observer import Observer, ObserverError
 from holdfast.observer.presence import HeartbeatEntry
 
-_LATE_S = 12.0  # a run sends a heartbeat every five seconds
+_LATE_S = 12.0  # a run renews its entry in the cluster every five seconds
 
 
 def describe_runs(cluster: Cluster) -> list[str]:

@@ -26,7 +26,7 @@ ONLY_FAILED_KEY = "only_failed"  # the run continues the one in HOLDFAST_RUN_DIR
 FINISHED_IDS_KEY = "done"  # in a runner pod: the comma-separated ids of the scenarios that a lost pod had finished
 
 _WRITE_ERRORS = (errno.ENOSPC, errno.EDQUOT, errno.EACCES, errno.EROFS, errno.EEXIST, errno.ENOTDIR)
-_has_caller = False  # forked workers inherit it
+_recorded_by_parent = False  # forked workers inherit it
 
 
 def recorded(run: Callable[[Any], bool]) -> Callable[[Any], bool]:
@@ -54,9 +54,9 @@ def recorded(run: Callable[[Any], bool]) -> Callable[[Any], bool]:
 @contextmanager
 def recording(config: Any, *, junit: bool = True) -> Iterator[RunRecord | None]:
     """Begin the record of a behave run. Yield None in a dry run, or if the run is being recorded already."""
-    global _has_caller
-    _has_caller |= CALLER_VARIABLE in os.environ or FINISHED_IDS_KEY in config.userdata
-    if config.dry_run or _has_caller or run_record.current():
+    global _recorded_by_parent
+    _recorded_by_parent |= CALLER_VARIABLE in os.environ or FINISHED_IDS_KEY in config.userdata
+    if config.dry_run or _recorded_by_parent or run_record.current():
         yield None
         return
     run_dir = folders.results_dir().parent

@@ -316,7 +316,7 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
         if is_plain_behave:
             unrequested_faults.deselect_under_plain_behave(applicable, self.config, sys.stdout.write)
         unrequested_faults.reject_selection_by_team_tags(
-            applicable, self.config, names_paths=not self._has_default_paths, is_plain_behave=is_plain_behave
+            applicable, self.config, has_paths=not self._has_default_paths, is_plain_behave=is_plain_behave
         )
 
     def _bind_targets_without_cluster(self) -> None:

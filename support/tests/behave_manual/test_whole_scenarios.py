@@ -46,7 +46,7 @@ def test_a_tag_that_the_team_uses_too_still_excludes_the_shipped_scenarios(proje
 )
 def test_a_teams_tag_that_would_add_shipped_faults_is_refused(project, dry_run, file, text, selection):
     project.write(file, text)
-    assert "Rename your tag. Or pass a path" in dry_run(f"holdfast test {selection}", ExitCode.USAGE)
+    assert "Rename your tag, or pass a path" in dry_run(f"holdfast test {selection}", ExitCode.USAGE)
 
 
 def test_a_path_says_whose_scenarios_a_shared_tag_means(project, dry_run):

@@ -16,7 +16,7 @@ from .runs import ABANDONED_MESSAGE, AgentRun, AgentRuns, now
 PAUSE_AFTER_S = 25.0  # without a heartbeat; a live run on a busy host has been silent for 18 s
 _CLEAN_UP_AFTER_S = 60.0  # later than the pause, because it cannot be undone
 _SUSPECT_AFTER_S = 10.0  # from then on, the API server is checked
-_HELD_UP_S = 10.0  # a check that comes this late shows that this process was frozen, and could receive no heartbeat
+_STALL_S = 10.0  # a check that comes this late shows that this process was frozen, and could receive no heartbeat
 _RECONNECT_S = 20.0  # extra time after this pod was cut off, because a restarted API server rejects requests at first
 _CHECK_S = 1.0
 _CONNECT_S = 3.0
@@ -48,7 +48,7 @@ class Watchdog:
     async def check(self) -> None:
         """Pause or end the probe runs whose heartbeats are missing, unless this pod could not have received any."""
         self._was_cut_off = await self._is_cut_off()
-        was_frozen = now() - self._checked_at > _HELD_UP_S
+        was_frozen = now() - self._checked_at > _STALL_S
         self._checked_at = now()
         for run in self._runs.active:
             if not (self._was_cut_off or was_frozen):

@@ -45,13 +45,13 @@ def deselect_under_plain_behave(features: Sequence[Any], config: Any, write: Cal
 
 
 def reject_selection_by_team_tags(
-    features: Sequence[Any], config: Any, *, names_paths: bool, is_plain_behave: bool
+    features: Sequence[Any], config: Any, *, has_paths: bool, is_plain_behave: bool
 ) -> None:
     """Raise Refusal if a shipped fault is selected only by a tag that may have been meant for the team's scenarios.
 
-    That is a topic or a script's fallback tag that the team uses too, or a topic that only a wildcard matches.
+    That is a shipped tag that the team uses too, such as @failover, or a topic that only a wildcard matches.
     For plain behave without paths, it is also an everyday tag such as @critical that the team uses too.
-    `names_paths` means that the command line has paths. If such tags account for everything that is selected in those
+    `has_paths` means that the command line has paths. If such tags account for everything that is selected in those
     paths, the user must have meant the shipped scenarios, and nothing is raised.
     """
     expressions = expressions_of(config)
@@ -70,15 +70,15 @@ def reject_selection_by_team_tags(
         return is_user_feature(scenario.filename) or selection.check(scenario.effective_tags - doubtful_tags)
 
     fault = next((scenario for scenario in faults if not is_selected_anyway(scenario)), None)
-    if fault is None or (names_paths and not any(map(is_selected_anyway, selected_scenarios(features, config)))):
+    if fault is None or (has_paths and not any(map(is_selected_anyway, selected_scenarios(features, config)))):
         return
     example = f"shipped scenarios that inject faults, such as {display_location(fault.location)}"
     if shared_tags:
         tags = " and ".join(f"@{tag}" for tag in sorted(shared_tags))
         problem = f"Your project uses {tags}, and that also selects {example}."
         remedy = (
-            "Rename your tag. Or pass a path: that of your own features to run only those, or that of a shipped folder "
-            "to run only the shipped ones."
+            "Rename your tag, or pass a path. Your own features' folder runs only those, and a shipped folder runs "
+            "only the shipped ones."
         )
         if shared_tags <= _EVERYDAY_TAGS:
             remedy += " To run both, use `holdfast test`."
