@@ -91,6 +91,8 @@ def inapplicable_groups(profile: Profile, *, machines: bool) -> list[str]:
     applicable = {
         "faults": not only_external
         or any(store.fail_over or getattr(store, "restore", None) for store in external_stores),
+        "drains": not only_external,
+        "node_agent": not only_external,
         "machines": machines and not only_external,
         "fences": not profile.lacks.network_policies,
         "clusters": profile.own.get("clusters"),

@@ -40,7 +40,7 @@ _ACTION_HINT = """\
 _JOURNEY_HINT = '  "Given customers are using the website" keeps repeating the actions that you list under `journey`.'
 _COMMAND_HINT = """\
   To run a command, name it under `commands` in the profile (see `holdfast docs watch`).
-  For example, `deploy: helm upgrade app ./chart` gives the step: When the command "deploy" is run"""
+  For example, `deploy: ./deploy.sh` gives the step: When the command "deploy" is run"""
 _RATE_HINT = "  A step cannot set the number of users or their rate (see `holdfast docs traffic`)."
 _WAIT_HINT = '  You need no step to wait: a Then step with "within" waits up to its limit.'
 # Words around a customer's action that do not change what it is.

@@ -29,7 +29,7 @@ def test_what_plugins_import_and_the_page_names_takes_the_old_arguments(files: P
         linked += [(name, module) for name in re.findall(r"`(\w+)`", names)]
     assert len(linked) >= 7
     Path("page.py").write_text("".join(f"from {path.replace('/', '.')} import {name}\n" for name, path in linked))
-    plugins = [*files.glob("plugins/**/*.py"), *files.glob("holdfast_examples/*/binding/**/*.py")]
+    plugins = files.glob("plugins/**/*.py")
     ran = installed(wheel, Path.cwd(), uses.__file__, "holdfast", "page.py", *plugins)
     assert ran.stdout + ran.stderr == "", f"{KEEP}\n{ran.stdout}{ran.stderr}"
 

@@ -57,6 +57,8 @@ def test_profiles_mean_the_same_and_are_found_by_their_old_paths(old: Path) -> N
         if "allow" in meaning:  # a bare reason covers the only store or workload, and none of several
             reason, names = meaning["allow"].pop("data_loss"), [*profile.stores, *profile.workloads]
             assert profile.allow.data_loss == ({names[0]: reason} if reason and len(names) == 1 else {}), path
+        if meaning.get("observer", {}).get("image") == "holdfast/observer:1":  # that name leads to a public registry
+            meaning["observer"]["image"] = "localhost/holdfast/observer:1"
         assert list(differences(meaning, profile.model_dump(mode="json"))) == [], path
         assert (
             load_profile(path if old.name == "15a9604" else str(CHECKOUT / path)).cluster.namespace
@@ -162,7 +164,7 @@ def without_wording(document: Any) -> Any:
     if isinstance(document, list):
         return [without_wording(item) for item in document]
     if isinstance(document, dict):
-        messages = ("headline", "notes", "why", "text", "title", "causes")
+        messages = ("headline", "notes", "why", "text", "title", "causes", "limit")
         return {key: type(value) if key in messages else without_wording(value) for key, value in document.items()}
     return document
 

@@ -323,6 +323,7 @@ def test_a_list_of_features_in_another_encoding_is_a_refusal(team: Project) -> N
     assert state(team.root / "reports/latest") == (True, False)
 
 
+@pytest.mark.process
 def test_a_passing_run_without_our_formatter_leaves_no_junit_error(project: Project) -> None:  # noqa: F811
     project.write("behave.ini", "[behave]\nrunner = holdfast.runner.runner:HoldfastRunner\n")
     project.write("environment.py", "")

@@ -106,7 +106,7 @@ HALF = GOOD.replace("      When", "      Given a\n      Wehn")
             GOOD.encode() + b"        | a |\n        | b | c |\n",
             ':15 cannot be read: "| b | c |" does not belong there.',
         ),
-        (GOOD.encode() + b"\xff", ":14 cannot be read: it is not UTF-8."),
+        (GOOD.encode() + b"\xff", ":14 cannot be read: it is not UTF-8: save the file as UTF-8."),
         (b"# language: xx\nFeature: a\n", ":1 cannot be read: behave does not know its language 'xx'."),
     ],
 )
