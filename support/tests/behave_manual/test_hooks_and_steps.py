@@ -118,7 +118,7 @@ def test_active_tags_skip_a_feature_whose_steps_do_not_exist_here(project):
     project.write("features/a.feature", "@use.with_os=win\nFeature: A\n  Scenario: Windows\n    Given a registry key\n")
     project.run("behave -D os=linux")
     assert project.statuses() == [*BOTH_PASSED, ("Windows", "skipped")]
-    assert "'a registry key')" in project.run("behave -D os=win", ExitCode.USAGE)
+    assert "Given a registry key" in project.run("behave -D os=win", ExitCode.USAGE)
 
 
 def test_rows_that_a_hook_adds_are_reported(project):

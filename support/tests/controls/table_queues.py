@@ -7,6 +7,8 @@ from dataclasses import replace
 from typing import Any
 
 from holdfast.failover.health_checks import InspectedMembers
+from holdfast.findings import rules
+from holdfast.findings.finding import as_findings
 from holdfast.observer.agent.ledger_ids import make_ledger_id
 from holdfast.observer.agent.result import Consumed
 from holdfast.scenario.traffic import DIRECT
@@ -58,7 +60,13 @@ def stored(writes: Sequence[Attempt], kept: Sequence[Attempt], reads: Sequence[A
 
 def servers(*wrong: str) -> InspectedMembers:
     """Return the servers of a fake store that reports the given texts as both problems and findings."""
-    store: Any = fake(entry=fake(noun="queue"), problems=lambda _: [*wrong], findings=lambda *_: [*wrong])
+    store: Any = fake(
+        name="queue",
+        entry=fake(noun="queue"),
+        system=fake(profile=fake(may_lose_data=lambda _: False)),
+        problems=lambda _: [*wrong],
+        findings=lambda *_: as_findings(wrong, rules.UNSAFE_SETTING),
+    )
     return InspectedMembers(store)
 
 

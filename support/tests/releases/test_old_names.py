@@ -20,8 +20,9 @@ from support.tests.releases.frozen import CHECKOUT, known, python
 
 def test_every_command_with_every_option_parses(release: Path) -> None:
     for words in known(release)["commands"]:
-        if words[0] == "watch":  # record.py puts the positional first; the manual shows it last, after --
-            words = ["watch", *words[2:], "--", words[1]]
+        if words[0] == "watch":  # as the manual shows it: durations have a unit, and the command follows --
+            values = {} if "--max-failed" in words else {"1": "1s"}
+            words = ["watch", *(values.get(word, word) for word in words[2:]), "--", words[1]]
         options = cli._parse(words)
         assert (options.command, options.behave) == (words[0], []), words
 

@@ -176,6 +176,7 @@ def test_every_step_is_defined_and_every_definition_is_used() -> None:
         "behave",
         "--dry-run",
         "--no-summary",
+        "--show-skipped",
         "-f",
         "holdfast.commands.step_catalogue:StepCatalogue",
     ]

@@ -83,6 +83,7 @@ def test_a_redis_without_a_password_needs_no_tls(servers: LocalRedis) -> None:
     assert test_redis_outside.Rented(servers, password="", tls=None).cache.identity().primary
 
 
+@pytest.mark.stores
 def test_mariadb() -> None:
     with mysql_lab.servers(1) as lab:
         lab.cluster.secret("ca", crt=AUTHORITY.pem)

@@ -142,7 +142,7 @@ def test_the_writer_allows_each_host_its_time_and_makes_extra_attempts(
     with writing(database) as traffic:
         plan = writer.direct_probe(database.system, "extra", f"{REPLICA},{PRIMARY}", traffic.ledger)
         assert plan.connect_s == 2 * HOST_TIMEOUT_S
-        probe = probe_from(replace(plan, rate=1, connect_s=HUNG_S, statement_s=HUNG_S).spec())
+        probe = probe_from(replace(plan, rate=1, connect_s=HUNG_S / 2, statement_s=HUNG_S / 2).spec())
         result = asyncio.run(probe.extra(0))
         probe.close()
     assert result.outcome == "ok"

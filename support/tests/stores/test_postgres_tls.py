@@ -40,7 +40,7 @@ def alone(members: PostgresServers, folder: Path, shown: str = "", account: Any 
 
 
 def test_tls_that_the_server_does_not_offer(members: PostgresServers, tmp_path: Path) -> None:
-    with raises_explained(AccessDenied, observation="does not support SSL", remedy="Remove the key `tls`"):
+    with raises_explained(AccessDenied, observation="does not support SSL", remedy="set `tls: false`"):
         alone(members, tmp_path, tls=True).try_out()
 
 
