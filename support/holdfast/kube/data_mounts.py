@@ -13,6 +13,10 @@ _DATA_VOLUME = re.compile(r"^data$|storage|persistence|-db$")
 # Web servers keep only buffers there.
 _STATE_PATH = re.compile(r"/var/lib/(?!nginx|haproxy|varnish|apache|php)")
 _SCRATCH_VOLUME = re.compile(r"(^|-)(tmp|temp|scratch|cache)($|-)")
+# What frameworks generate while they serve. Lost sessions are for a scenario to judge.
+_GENERATED_FOLDER = re.compile(
+    r"/(\w*cache|sessions|locks|views|work|secrets|\.(next|npm|pm2|aspnet))/|/static(?!.*upload)", re.IGNORECASE
+)
 
 
 def is_meant_for_data(mount: Json) -> bool:
@@ -26,6 +30,15 @@ def may_hold_data(mount: Json) -> bool:
     path = mount["mountPath"]
     is_scratch = TEMPORARY_FOLDER.search(path) or _SCRATCH_VOLUME.search(mount["name"])
     return is_meant_for_data(mount) or bool(_STATE_PATH.match(path) and not is_scratch)
+
+
+def is_scratch_folder(path: str, mount: Json | None) -> bool:
+    """Return whether nobody expects new files in this folder to last. `mount` is the volume mount that holds it."""
+    if mount and _SCRATCH_VOLUME.search(mount["name"]) and not is_meant_for_data(mount):
+        return True
+    if _DATA_PATH.search(path):
+        path = path.removeprefix("/etc")  # some applications are installed there
+    return bool(TEMPORARY_FOLDER.search(path) or _GENERATED_FOLDER.search(path))
 
 
 def eviction_may_erase_data(pod: Json) -> bool:

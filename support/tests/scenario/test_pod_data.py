@@ -207,7 +207,7 @@ def test_the_scan_in_a_real_shell(tmp_path):
     os.utime(tmp_path / "image/cities.db-wal", (1000, 1000))
 
     def scan(*paths):
-        command = scan_command(paths, [f"{tmp_path}/claim"], f"{tmp_path}/started")
+        command = scan_command(paths, [f"{tmp_path}/claim"], 2000, f"{tmp_path}/started")
         return parse_scan(subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=True).stdout)
 
     assert scan(".") == {f"{tmp_path}/image/cities.db": False, f"{tmp_path}/my app/.state/db.sqlite3": True}

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 import subprocess
+from datetime import UTC, datetime
 
 import pytest
 
@@ -13,7 +14,7 @@ from holdfast.commands.profile_check.fault_plan.listing import add_fault_list
 from holdfast.kube import ApiError, Cluster, Unreachable
 from holdfast.kube.errors import Forbidden
 from holdfast.kube.execution import ExecResult
-from holdfast.scenario.guards.pod_data.scan import parse_scan, scan_command
+from holdfast.scenario.guards.pod_data.scan import end_of_startup, parse_scan, scan_command
 from support.tests.discovery.arrangements import NS
 from support.tests.scenario.test_pod_data import (
     CLAIM,
@@ -124,7 +125,7 @@ def test_a_host_path_is_persistent_only_for_a_pod_that_is_pinned_to_its_node(mon
 def test_a_website_that_takes_uploads_needs_a_place_for_them(monkeypatch):
     api = running(monkeypatch, NO_SHELL, volume=None, env=POSTGRES)
     assert "a journey uploads files to library" in refusal(api, fault("processes-killed"), site=UPLOAD)
-    assert plan_of_shutdown(api, site=UPLOAD) == "not injected, because of [uploads-in-container]"
+    assert plan_of_shutdown(api, site=UPLOAD) == "not injected, because of [files-in-container]"
     assert not refusal(api)
     assert not refusal(api, site=UPLOAD, workload={"stateless": "Covers are kept in the database."})
     assert not refusal(install(CLAIM, env=POSTGRES), site=UPLOAD)
@@ -132,19 +133,66 @@ def test_a_website_that_takes_uploads_needs_a_place_for_them(monkeypatch):
     assert not refusal(install(env=POSTGRES, securityContext={"readOnlyRootFilesystem": True}), site=UPLOAD)
 
 
-@pytest.mark.parametrize(("folder", "is_refused"), [("/app/uploads/", True), ("/tmp/uploads/", False)])
-def test_uploads_outside_any_volume_are_protected_without_a_journey(monkeypatch, folder, is_refused):
-    api = running(monkeypatch, f"changed {folder}\nend of scan", volume=None)
-    assert (f"{folder} holds new files" in refusal(api, fault("processes-killed"))) is is_refused
+@pytest.mark.parametrize(
+    "folder", ["/app/uploads", "/data/packages", "/wiki", "/root/.notes", "/app/static/uploads", "/etc/links/data"]
+)
+def test_new_files_outside_any_volume_are_protected_whatever_their_folder_is_called(monkeypatch, folder):
+    api = running(monkeypatch, f"changed {folder}/\nend of scan", volume=None)
+    assert "files-in-container" in findings(api)
+    assert "erased by a restart" in refusal(api, fault("processes-killed"))
+    assert not refusal(api, workload={"stateless": "They are only a copy."})
+
+
+@pytest.mark.parametrize(
+    "folder",
+    [
+        *("/tmp/uploads", "/etc", "/etc/nginx/conf.d", "/var/log/app", "/app/.next/server", "/app/static/CACHE/js"),
+        *("/var/www/storage/framework/views", "/var/lib/php/sessions", "/usr/local/tomcat/work/Catalina"),
+    ],
+)
+def test_what_a_framework_generates_is_no_data(monkeypatch, folder):
+    assert not refusal(running(monkeypatch, f"changed {folder}/\nend of scan", volume=None))
+
+
+def test_new_files_on_any_ephemeral_volume_are_protected_and_no_customer_is_named(monkeypatch):
+    api = running(monkeypatch, "changed /wiki/pages/maria/\nend of scan", "/wiki")
+    assert "under /wiki/pages, are on an emptyDir" in refusal(api)
+    assert not refusal(api, fault("processes-killed"))
+    assert not refusal(running(monkeypatch, "changed /wiki/pages/\nend of scan", "/wiki", CLAIM))
+
+
+@pytest.mark.parametrize(
+    ("ready", "restarts", "on_volume", "end"),
+    [(100, 0, False, 105), (130, 0, True, 130), (900, 0, False, 105), (130, 1, False, 130), (130, 1, True, 15)],
+    ids=["no probe", "probe", "ready again", "restarted", "volume of a restarted container"],
+)
+def test_the_startup_ends_when_the_pod_first_becomes_ready(ready, restarts, on_volume, end):
+    def at(seconds):
+        return datetime.fromtimestamp(seconds, UTC).isoformat()
+
+    times = {"Initialized": 10, "ContainersReady": ready}
+    conditions = [{"type": kind, "status": "True", "lastTransitionTime": at(time)} for kind, time in times.items()]
+    container = {"name": "books", "restartCount": restarts, "state": {"running": {"startedAt": at(100)}}}
+    pod = {"status": {"conditions": conditions, "containerStatuses": [container]}}
+    assert end_of_startup(pod, "books", on_volume=on_volume) == end
 
 
 @pytest.mark.process
-def test_a_real_shell_reports_folders_with_new_uploads_but_no_name_in_them(tmp_path):
-    for name in ("app/uploads/maria/passport.jpg", "app/static/media/logo.png", "app/media/from-image.png", "started"):
+def test_a_real_shell_reports_only_folders_with_files_from_after_the_startup(tmp_path):
+    written_at = {
+        "app/from-image.py": 1000,
+        "app/settings.json": 2000,
+        "app/server.log": 3000,
+        "config/rendered.yaml": 1999,
+        "my wiki/pages/from-image.txt": 1000,
+        "my wiki/pages/new.txt": 2001,
+        "packages/a.whl": 3000,
+        "packages/b.whl": 3000,
+    }
+    for name, time in written_at.items():
         (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
         (tmp_path / name).write_text("content")
-    os.utime(tmp_path / "started", (2000, 2000))
-    os.utime(tmp_path / "app/media/from-image.png", (1000, 1000))
-    command = scan_command([str(tmp_path)], [], f"{tmp_path}/started")
-    output = subprocess.run(command, capture_output=True, text=True, check=True).stdout
-    assert parse_scan(output) == {f"{tmp_path}/app/uploads/": True}
+        os.utime(tmp_path / name, (time, time))
+    output = subprocess.run(scan_command([str(tmp_path)], [], 2000), capture_output=True, text=True, check=True).stdout
+    assert output.splitlines()[:-1] == [f"changed {tmp_path}/my wiki/pages/", f"changed {tmp_path}/packages/"]
+    assert parse_scan(output) == {f"{tmp_path}/my wiki/pages/": True, f"{tmp_path}/packages/": True}

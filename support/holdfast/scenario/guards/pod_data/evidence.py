@@ -6,16 +6,17 @@ import re
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 from enum import Enum
+from pathlib import PurePosixPath
 
 from holdfast.findings.finding import Finding, Rule, Stops
 from holdfast.kube import Cluster, Json
-from holdfast.kube.data_mounts import TEMPORARY_FOLDER, is_meant_for_data, may_hold_data
+from holdfast.kube.data_mounts import TEMPORARY_FOLDER, is_meant_for_data, is_scratch_folder, may_hold_data
 from holdfast.kube.meshes import containers_without_sidecars
 from holdfast.kube.workloads import mount_containing
 from holdfast.profiles import Profile
 from holdfast.profiles.website import Web
 from holdfast.scenario.guards.pod_data.data_folders import filled_folders_command, parse_filled_folders
-from holdfast.scenario.guards.pod_data.scan import exec_output, parse_scan, scan_command
+from holdfast.scenario.guards.pod_data.scan import end_of_startup, exec_output, parse_scan, scan_command
 from holdfast.scenario.guards.pod_data.settings import ContainerSettings, ReadData, names_object_storage, read_settings
 
 _OPT_OUT = 'add `stateless: "<reason>"` to the workload in the profile.'
@@ -41,7 +42,7 @@ FILES_IN_POD = Rule(
     "files-in-pod",
     _MOVE_DATA,
     Stops.REPLACEMENT,
-    summary="an application's data folder holds files, and is an ephemeral volume",
+    summary="an application keeps files on an ephemeral volume",
     promises=("WB-107",),
 )
 UNSEARCHED_FOLDER = Rule(
@@ -51,12 +52,12 @@ UNSEARCHED_FOLDER = Rule(
     Stops.REPLACEMENT,
     summary="an application's data folder is an ephemeral volume, and cannot be searched",
 )
-UPLOADS_IN_CONTAINER = Rule(
-    "uploads-in-container",
-    "Copy the uploads out of the running pod first, because any change to the pod template erases them. Then keep "
-    f"them on a PersistentVolumeClaim or in a bucket. If they are already kept elsewhere, {_OPT_OUT}",
+FILES_IN_CONTAINER = Rule(
+    "files-in-container",
+    "Copy the files out of the running pod first, because any change to the pod template erases them. Then keep "
+    f"them on a PersistentVolumeClaim or in a bucket. If they are only a cache or a copy, {_OPT_OUT}",
     Stops.RESTART,
-    summary="an application keeps uploaded files on no volume",
+    summary="an application keeps files on no volume",
     promises=("WB-107",),
 )
 WRITES_WITHOUT_STORE = Rule(
@@ -75,6 +76,7 @@ EPHEMERAL_VOLUME = Rule(
 
 _SCANNED_PODS = 3
 _LISTED_FILES = 3
+_SHOWN_LEVELS = 2  # of a folder's path: a deeper folder may be named after a customer
 _CONFIGURATION = {"configMap", "secret", "projected", "downwardAPI", "image"}
 _SAME_POD = re.compile(r"//(localhost|127\.0\.0\.1|unix)")
 _TELEMETRY_IMAGE = re.compile(r"filebeat|fluent|vector|promtail|alloy|opentelemetry|otel|datadog")
@@ -220,20 +222,22 @@ class PodDataAssessor:
         timed_out_pods: set[str] = set()
         for container in application.spec["containers"]:
             files |= self._database_files(application, container, timed_out_pods)
-        upload_folders = {path: files.pop(path) for path in list(files) if path.endswith("/")}
+        new_folders = {path: files.pop(path) for path in list(files) if path.endswith("/")}
         persistent = [path for path, storage in files.items() if storage is Storage.PERSISTENT]
         findings = _file_findings(files)
         if not findings:
             # Files in a folder do not prove that the journey writes there, so its finding still guards a restart.
             findings = [*self._folder_findings(application), *self._journey_findings(name, application)]
-        findings += _upload_folder_findings(upload_folders) or self._upload_findings(name, application)
+        blocked = {finding.rule.stops for finding in findings}
+        further = _new_file_findings(new_folders) or self._upload_findings(name, application)
+        findings += [finding for finding in further if finding.rule.stops is Stops.RESTART or not blocked]
         findings = findings or _ephemeral_volume_warnings(application)
         return PodData(findings, application.has_persistent_volume, persistent, timed_out_pods)
 
     def _database_files(
         self, application: Application, container: Json, timed_out_pods: set[str]
     ) -> dict[str, Storage]:
-        """Return a container's database files and upload folders, each with the kind of storage that it is on.
+        """Return a container's database files and folders with new files, each with its kind of storage.
 
         A search of the running pods takes precedence over the files that the settings name. A pod whose search does not
         finish is added to `timed_out_pods`.
@@ -257,7 +261,9 @@ class PodDataAssessor:
                 holds_data = scanned.get(path, False)  # an unchanged file comes back with the image
             else:
                 holds_data = path in scanned
-            if holds_data and not _REBUILT_FILE.search(f"/{path}"):
+            mount = mount_containing({"spec": application.spec}, container["name"], path)
+            is_rebuilt = is_scratch_folder(path, mount) if path.endswith("/") else _REBUILT_FILE.search(f"/{path}")
+            if holds_data and not is_rebuilt:
                 files[path] = storage
         return files
 
@@ -272,10 +278,11 @@ class PodDataAssessor:
             return None
         if not paths:
             return {}
-        command = scan_command(paths, application.mounts(container, Storage.PERSISTENT, Storage.READ_ONLY))
+        skipped = application.mounts(container, Storage.PERSISTENT, Storage.READ_ONLY)
         files: dict[str, bool] = {}
         any_scanned = False
         for pod in application.oldest_pods:
+            command = scan_command(paths, skipped, end_of_startup(pod, container["name"], on_volume="/" not in paths))
             output = exec_output(self.cluster, self.namespace, pod, container["name"], command)
             if output is None:
                 timed_out_pods.add(pod["metadata"]["name"])
@@ -337,7 +344,7 @@ class PodDataAssessor:
             message = f"a journey uploads files to {site_name}, which has no persistent volume and names no bucket"
             for container in application.containers_to_search:
                 if storage_of(application.spec, container, "/") is Storage.CONTAINER:
-                    return [UPLOADS_IN_CONTAINER.found(f"{message}, so its uploads are presumably erased by a restart")]
+                    return [FILES_IN_CONTAINER.found(f"{message}, so its uploads are presumably erased by a restart")]
             if any(map(application.data_mounts, application.containers_to_search)):
                 return [FILES_IN_POD.found(f"{message}, so its uploads are presumably erased with the pod")]
         return []
@@ -404,13 +411,23 @@ def _file_findings(files: dict[str, Storage]) -> list[Finding]:
     return findings
 
 
-def _upload_folder_findings(folders: dict[str, Storage]) -> list[Finding]:
-    """Return a finding for each of these folders with new uploads that is outside any volume."""
+def _new_file_findings(folders: dict[str, Storage]) -> list[Finding]:
+    """Return findings for the folders with new files that are on ephemeral storage."""
     findings = []
-    for path, storage in sorted(folders.items()):
-        if storage is Storage.CONTAINER and not TEMPORARY_FOLDER.search(path.removeprefix("/etc")):
-            message = f"the folder {path} holds new files and is on {storage.value}, which is erased by a restart"
-            findings.append(UPLOADS_IN_CONTAINER.found(message))
+    for storage in (Storage.CONTAINER, *POD_VOLUMES):
+        paths = {
+            PurePosixPath(*PurePosixPath(path).parts[: _SHOWN_LEVELS + 1])
+            for path in folders
+            if folders[path] is storage
+        }
+        if not paths:
+            continue
+        shown = ", ".join(map(str, sorted(paths)[:_LISTED_FILES]))
+        message = f"files written since the start-up, under {shown}, are on {storage.value}, which is"
+        if storage is Storage.CONTAINER:
+            findings.append(FILES_IN_CONTAINER.found(f"{message} erased by a restart"))
+        else:
+            findings.append(FILES_IN_POD.found(f"{message} {_how_lost(storage)}"))
     return findings
 
 

@@ -48,7 +48,7 @@ def data_at_risk(world: World, name: str) -> list[Finding]:
         data = _create_assessor(world, profile.namespace_of(name)).assess(name)
         assessed.findings[name] = data.at_risk
         for pod in sorted(data.unfinished_pods):
-            attach_caveat(f"The search for database files in {pod} did not finish, so it may have missed some.")
+            attach_caveat(f"The search for data in {pod} did not finish, so it may have missed some.")
     return assessed.findings[name]
 
 

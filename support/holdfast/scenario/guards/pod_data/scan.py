@@ -1,8 +1,9 @@
-"""Looks for database files and uploads in a running container. It reads names and timestamps, never contents."""
+"""Looks for database files and new files in a running container. It reads names and timestamps, never contents."""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
+from datetime import datetime
 
 from holdfast.kube import ApiError, Cluster, Json, Unreachable
 from holdfast.scenario.guards.pod_data.settings import DATABASE_SUFFIXES
@@ -12,14 +13,18 @@ _END = "end of scan"
 _WRITTEN_AT_POD_START = "/etc/hostname"
 _SYSTEM_FOLDERS = ("/proc", "/sys", "/dev", "/bin", "/sbin", "/lib", "/usr/lib", "/usr/share", "/usr/local/lib")
 _PACKAGE_DATABASES = ("/var/lib/dnf", "/var/lib/rpm")
-_PATTERNS = (
+_DATABASE_FILES = (
     *(f"*.{suffix}" for suffix in DATABASE_SUFFIXES),
     *("*.aof", "*.rdb", "PG_VERSION", "ibdata1", "WiredTiger.wt", "MANIFEST-[0-9]*"),
 )
-# Only shell builtins, because small images have no `find`. The walk is bounded, so that it does not slow a pod with
-# a low CPU limit. Each subtree of a starting point has its own budget, so that a large one does not hide the others.
+_SCRATCH_FILES = "*.log|*.log.*|*_log|*.out|*.pid|*.lock|*.tmp|*.pyc|*-shm|*-journal|celerybeat*|*heartbeat*|healthy"
+_MIN_STARTUP_S = 5  # without a readiness probe, a container is ready before its entrypoint has written anything
+_MAX_STARTUP_S = 60  # a pod that became ready later than this may have been ready, and taken data, before
+# Only shell builtins and `date`, because small images have no `find`. `date` runs only for a file that is newer than
+# every file known to be from the start-up. The walk is bounded, so that it does not slow a pod with a low CPU limit.
+# Each subtree of a starting point has its own budget, so that a large one does not hide the others.
 _SCRIPT = """
-reference=$1 skipped=$2; shift 2
+reference=$1 startup_end=$2 skipped=$3 from_startup=; shift 3
 report() {
     [ -f "$1" ] && [ ! -L "$1" ] || return 0
     state=unchanged
@@ -27,22 +32,23 @@ report() {
     for log in "$1-wal" "$1.wal"; do [ -s "$log" ] && [ "$log" -nt "$reference" ] && state=changed; done
     echo "$state $1"
 }
-report_uploads() {
-    case $1 in *static*) return 0;; esac
-    for name in upload uploads media attachments; do
-        case $1/ in */$name/*) ;; *) continue;; esac
-        for file in "$1"/*; do
-            [ -f "$file" ] && [ -s "$file" ] && [ "$file" -nt "$reference" ] || continue
-            above=$1/
-            echo "changed ${above%%/$name/*}/$name/"
-            return 0
-        done
-    done
+is_newer_than_startup() {
+    [ -z "$from_startup" ] || [ "$1" -nt "$from_startup" ] || return 1
+    [ -f "$1" ] && [ -s "$1" ] && [ ! -L "$1" ] || return 1
+    [ "$(date -r "$1" +%s)" -le "$startup_end" ] || return 0
+    from_startup=$1
+    return 1
 }
 walk() {
-    report_uploads "$1"
-    for file in PATTERNS; do report "$file"; done
-    for file in "$1"/*-wal; do report "${file%-wal}"; done
+    is_listed=
+    for file in "$1"/*; do
+        case ${file##*/} in
+            DATABASE_FILES) report "$file";;
+            *-wal) report "${file%-wal}";;
+            SCRATCH_FILES) ;;
+            *) [ -z "$is_listed" ] && is_newer_than_startup "$file" && is_listed=1 && echo "changed $1/";;
+        esac
+    done
     [ "$2" -lt 6 ] || return 0
     for folder in "$1"/*/ "$1"/.[!.]*/; do
         folder=${folder%/}
@@ -65,17 +71,44 @@ for path; do
         walk "${PWD%/}" 0
     elif cd -P "${path%/*}/"; then report "${PWD%/}/${path##*/}"; fi
 done
-""".replace("PATTERNS", " ".join(f'"$1"/{pattern}' for pattern in _PATTERNS))
+""".replace("DATABASE_FILES", "|".join(_DATABASE_FILES)).replace("SCRATCH_FILES", _SCRATCH_FILES)
 
 
-def scan_command(paths: Sequence[str], skipped: Sequence[str], reference: str = _WRITTEN_AT_POD_START) -> list[str]:
+def scan_command(
+    paths: Sequence[str], skipped: Sequence[str], startup_end: int, reference: str = _WRITTEN_AT_POD_START
+) -> list[str]:
     """Return a shell command that lists the database files under `paths`, except in the `skipped` folders.
 
-    It also prints whether each file is newer than the file `reference`. An upload folder with such newer files is
-    listed too, with a slash at its end.
+    It also prints whether each file is newer than the file `reference`. A folder with other files that were written
+    after the Unix time `startup_end` is listed too, with a slash at its end.
     """
     folders = ":".join(folder.rstrip("/") for folder in (*_SYSTEM_FOLDERS, *_PACKAGE_DATABASES, *skipped))
-    return ["sh", "-c", f"{_SCRIPT}echo {_END}", "sh", reference, f":{folders}:", *paths]
+    return ["sh", "-c", f"{_SCRIPT}echo {_END}", "sh", reference, str(startup_end), f":{folders}:", *paths]
+
+
+def end_of_startup(pod: Json, container: str, *, on_volume: bool) -> int:
+    """Return the Unix time until which a container's files count as part of its start, so that a new pod has them too.
+
+    A volume also holds what the container wrote before it was restarted. Return 0 if the start is unknown.
+    """
+    conditions = pod.get("status", {}).get("conditions", [])
+    since = {entry["type"]: entry.get("lastTransitionTime") for entry in conditions if entry["status"] == "True"}
+    status = _container_status(pod, container)
+    started_at = status.get("state", {}).get("running", {}).get("startedAt")
+    if on_volume and status.get("restartCount"):
+        started_at = since.get("Initialized")
+    if not started_at:
+        return 0
+    started, ready = (
+        int(datetime.fromisoformat(time).timestamp())
+        for time in (started_at, since.get("ContainersReady") or started_at)
+    )
+    return ready if _MIN_STARTUP_S < ready - started <= _MAX_STARTUP_S else started + _MIN_STARTUP_S
+
+
+def _container_status(pod: Json, container: str) -> Json:
+    statuses = pod.get("status", {}).get("containerStatuses", [])
+    return next((status for status in statuses if status.get("name") == container), {})
 
 
 def parse_scan(output: str) -> dict[str, bool] | None:
@@ -95,8 +128,7 @@ def exec_output(cluster: Cluster, namespace: str, pod: Json, container: str, com
 
     The output is empty if the container does not run, has no shell, or exec is denied.
     """
-    statuses = pod.get("status", {}).get("containerStatuses", [])
-    if not any(status.get("name") == container and status.get("started") for status in statuses):
+    if not _container_status(pod, container).get("started"):
         return ""
     try:
         return cluster.exec(namespace, pod["metadata"]["name"], command, container=container, within=_TIMEOUT_S).stdout
