@@ -247,6 +247,20 @@ def test_a_job_that_was_created_from_a_cron_job_is_awaited_and_its_failure_named
     assert settlement.failed_jobs == ("Job migrate failed (BackoffLimitExceeded)",)
 
 
+@pytest.mark.parametrize(
+    ("reason", "uid", "failed"),
+    [("BackoffLimitExceeded", "migrate", 1), ("FailedCreate", "migrate", 0), ("BackoffLimitExceeded", "earlier", 0)],
+)
+def test_the_events_show_that_a_job_failed_before_it_was_deleted(reason, uid, failed):
+    event = {"kind": "Event", "metadata": {"name": "event"}, "reason": reason, "involvedObject": {"uid": uid}}
+    recording = Recording()
+    recording.after(2, job())
+    recording.after(2, gone=["migrate"])
+    settlement = recording.after(9, event)
+    assert settlement.is_settled
+    assert settlement.failed_jobs == failed * ("Job migrate failed (BackoffLimitExceeded)",)
+
+
 def test_an_operators_pods_are_awaited_and_show_the_new_image():
     recording = Recording(pod("pg-1", "Cluster/pg", "pg:16"))
     recording.after(1, gone=["pg-1"])
