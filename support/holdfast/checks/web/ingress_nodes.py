@@ -9,10 +9,11 @@ from typing import ClassVar
 
 from holdfast.base.english import the
 from holdfast.base.errors import Unknown
+from holdfast.base.explanation import Explanation
 from holdfast.checks.web.generic_system import GenericSystem
 from holdfast.checks.web.ingress import explain_unknown_host
 from holdfast.checks.web.observer_blocked import require_observer_not_blocked
-from holdfast.checks.web.pages import open_page, page_problem
+from holdfast.checks.web.pages import NOT_PUBLIC_STATUSES, open_page, page_problem
 from holdfast.clients.http import HttpResponse, HttpRoute
 from holdfast.kube import Json
 from holdfast.kube.policies import isolating_policies
@@ -50,7 +51,7 @@ class PageResponses(TimedResponses):
 def request_at_every_address(system: Installation) -> PageResponses:
     """Request the page at each ingress address often enough to hit every pod with high probability.
 
-    Raise Unknown if the observer is blocked, or if the system is not described by its profile alone.
+    Raise Unknown if the observer is blocked, the page is a wrong guess, or the system has its own Python class.
     """
     if not isinstance(system, GenericSystem):
         raise Unknown(
@@ -65,7 +66,23 @@ def request_at_every_address(system: Installation) -> PageResponses:
     times = min(_MAX_REQUESTS, _REQUESTS_PER_POD * max([1, *pod_counts]))
     pages = {name: _worst_response(client, site, times) for name, client in system.clients_by_address.items()}
     require_observer_not_blocked(system, pages.values())
+    _require_known_page(system, pages.values())
     return PageResponses(site, pages, lambda: _diagnose_failed_pages(system, pages.values()))
+
+
+def _require_known_page(system: Installation, pages: Collection[HttpResponse]) -> None:
+    """Raise Unknown if the profile says nothing about the page, and the default path is not public."""
+    site = system.profile.site
+    is_guess = site.model_fields_set.isdisjoint(("page", "status", "contains"))
+    is_not_public = pages and all(page.status in NOT_PUBLIC_STATUSES for page in pages)
+    if is_guess and is_not_public and not _diagnose_failed_pages(system, pages):
+        raise Unknown(
+            Explanation(
+                "The profile does not say which page customers open, and the home page is not public.",
+                observations=list(dict.fromkeys(page_problem(page, site) for page in pages)),
+                remedies=["Set the website's `page` to a public page, or its `status` to this code."],
+            )
+        )
 
 
 def _worst_response(client: HttpRoute, site: Web, times: int) -> HttpResponse:

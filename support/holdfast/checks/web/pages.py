@@ -15,6 +15,7 @@ from holdfast.profiles.website import Web
 
 _MAX_REDIRECTS = 5
 _REDIRECT_STATUSES = (301, 302, 303, 307, 308)
+NOT_PUBLIC_STATUSES = (401, 403, 404)  # discover cannot know which paths are pages
 BROWSER_HEADERS = {"Accept": "text/html, */*"}  # some websites vary their response by the Accept header
 
 

@@ -16,7 +16,7 @@ from holdfast.base.waiting import Deadline
 from holdfast.checks.web import outside
 from holdfast.checks.web.generic_system import GenericSystem
 from holdfast.checks.web.observer_blocked import require_observer_not_blocked
-from holdfast.checks.web.pages import open_page, page_problem
+from holdfast.checks.web.pages import NOT_PUBLIC_STATUSES, open_page, page_problem
 from holdfast.clients.sql import SqlError
 from holdfast.clusters.base import ClusterProvider
 from holdfast.commands.profile_check.check import ProfileCheckResult
@@ -46,7 +46,6 @@ from holdfast.scenario.world import World
 _MAX_THREADS = 16
 _START_DEADLINE_S = 4.0  # no further test starts after this, so that the whole check takes about ten seconds
 _MAX_LISTED_ACTIONS = 5
-_NOT_PUBLIC_STATUSES = (401, 403, 404)  # discover cannot know which paths are pages
 _POD_HEALTH_RULES = (rules.INCOMPLETE, rules.OUTDATED_PODS)
 CONNECTION_ERRORS = (ApiError, ObserverError, SqlError, Refusal, RespError, Unknown)
 
@@ -276,6 +275,6 @@ def _page_problems(system: GenericSystem) -> Iterator[str]:
     for name, page in pages.items():
         if problem := page_problem(page, site):
             remedy = (
-                "; set `page` to a public page, or `status` to this code" if page.status in _NOT_PUBLIC_STATUSES else ""
+                "; set `page` to a public page, or `status` to this code" if page.status in NOT_PUBLIC_STATUSES else ""
             )
             yield f"through {name}: {problem}{remedy}"

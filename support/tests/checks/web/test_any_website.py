@@ -235,6 +235,18 @@ def test_a_network_policy_is_named_only_if_it_shuts_customers_out(
     assert (problems[0] == "the NetworkPolicy lock admits nothing from other namespaces to front") is named
 
 
+def test_a_missing_home_page_is_a_failure_only_if_the_profile_describes_it(
+    world: World, tmp_path: Path, home: Home
+) -> None:
+    drafted = world_of(tmp_path, home, PROFILE.replace("contains: Notes, ", ""))
+    for each in (world, drafted):
+        observer: Any = each.installation.observer
+        observer.ask_http = lambda *_, **__: HttpAnswer(404, {}, "Cannot GET /", 0.01, "")
+    assert "was answered 404" in ingress_nodes.request_at_every_address(world.installation).late_or_failed(2)[0]
+    with raises_explained(Unknown, observation="/ was answered 404", remedy="`page`"):
+        ingress_nodes.request_at_every_address(drafted.installation)
+
+
 def test_an_error_page_is_no_page(world: World) -> None:
     site = world.installation.profile.site
     page = ingress_nodes.request_at_every_address(world.installation).pages["the Service notes"]
