@@ -24,8 +24,8 @@ from holdfast.scenario.world import World
 from holdfast.verdicts.downtime import downtime
 
 HOW_TO_WRITE = (
-    "Give the website a `write` or a `journey` with `confirmed_by` in the profile, "
-    'or add "Given data is being saved in the database all the time".'
+    'Start with "Given customers are using the website", which needs a `write` or a `journey` with `confirmed_by` in '
+    'the profile. To test a database, add "Given data is being saved in the database all the time".'
 )
 
 

@@ -161,8 +161,10 @@ class TrafficPlan:
         """Return whether the website's traffic may write to the store that a fault hits."""
         if not self.customers_may_write:
             return False
-        name = fault.victim.store_name if fault.victim else ""
-        return not name or all(name in site.uses for site in self.profile.web.values())
+        names = {name for name, entry in self.profile.stores.items() if entry.noun == fault.store}
+        if fault.victim and fault.victim.store_name:
+            names = {fault.victim.store_name}
+        return all(not names.isdisjoint(site.uses) for site in self.profile.web.values())
 
     @property
     def customers_may_write(self) -> bool:

@@ -16,6 +16,7 @@ from holdfast.checks.web.visitors import PageTraffic
 from holdfast.checks.workloads.replacement import SampleStart
 from holdfast.commands.profile_check.fault_plan.listing import scope_of
 from holdfast.profiles import Profile
+from holdfast.profiles.website import Web
 from holdfast.runner import planned_steps, vocabulary
 from holdfast.runner.own_steps import registry
 from holdfast.runner.traffic_plan import STEPS, find_missing_steps, plan_of
@@ -35,6 +36,7 @@ ACCEPTS = "Then the database accepts writes again within 30 seconds"
 ELECTED = "Then a new primary database is elected within 30 seconds"
 NO_LOSS = "Then no data is lost"
 NO_ERRORS = "Then no requests fail"
+WRITE = {"path": "/notes/{id}", "read": "/notes/{id}"}
 TWO_DATABASES = Profile.model_validate(
     {
         "promises": ["postgres"],
@@ -60,6 +62,17 @@ def scenario_of(*steps: str) -> Any:
 def test_every_check_for_a_caches_lost_writes_gets_writers(data: str) -> None:
     steps = (BROWSING, "When the primary cache server crashes", f"Then the data that the cache {data} is still there")
     assert list(plan_of(scenario_of(*steps), PROFILE).added_streams) == ["cache"]
+
+
+@pytest.mark.parametrize("is_used", [True, False])
+def test_no_loss_gets_writers_if_the_journey_cannot_reach_the_crashed_store(is_used: bool) -> None:
+    ((name, site),) = PROFILE.web.items()
+    uses = [store for store, entry in PROFILE.stores.items() if is_used or entry.noun != "cache"]
+    site = Web.model_validate({"url": site.url, "workloads": site.workloads, "uses": uses, "write": WRITE})
+    scenario = scenario_of(BROWSING, "When the cache crashes", NO_LOSS)
+    plan = plan_of(scenario, PROFILE.model_copy(update={"web": {name: site}}))
+    assert plan.customers_may_write
+    assert plan.added_streams == ([] if is_used else ["cache"])
 
 
 def test_the_table_names_only_step_functions_that_exist() -> None:
