@@ -36,6 +36,8 @@ _SECRET_PLACES = re.compile(
       | (?i:password|identified\ by)\ '([^']+)'""",
     re.VERBOSE,
 )
+# Looks generated, whatever its name is. No Kubernetes name, region or ordinary word has this form.
+_GENERATED = re.compile(r"(?=.*[a-z])(?=.*[A-Z])(?=.*\d)[\w+=-][\w+/=-]{11,}|[0-9a-fA-F-]{32,}")
 _LONGEST_SECRET = 16 * 1024  # characters in Base64; a longer value is a file
 
 
@@ -90,7 +92,8 @@ def mask_stored_credentials(cluster: Cluster, namespace: str) -> None:
     protect_user_names(values)
     for reference, value in values.items():
         credentials = list(secrets_in_text(value, is_credential_name))
-        if is_credential_name(reference):
+        is_generated = _GENERATED.fullmatch(value.strip()) and not _is_harmless_key(reference.partition("/")[2])
+        if is_generated or is_credential_name(reference):
             credentials.append(value)
         REDACTOR.register(*filter(_can_mask_everywhere, credentials))
 
