@@ -21,6 +21,7 @@ from support.tests.scenario.test_pod_data import (
     EMPTY_DIR,
     POD,
     SQLITE,
+    WRITE,
     fault,
     findings,
     install,
@@ -120,6 +121,11 @@ def test_a_host_path_is_persistent_only_for_a_pod_that_is_pinned_to_its_node(mon
     }
     assert not refusal(api)
     assert "not injected" not in plan_of_shutdown(api)
+
+
+@pytest.mark.parametrize(("path", "is_refused"), [("/var/log/books", True), ("/srv/books", False)])
+def test_a_claim_for_logs_is_no_place_for_what_a_journey_writes(monkeypatch, path, is_refused):
+    assert bool(refusal(running(monkeypatch, NO_SHELL, path, CLAIM), site=WRITE)) is is_refused
 
 
 def test_a_website_that_takes_uploads_needs_a_place_for_them(monkeypatch):

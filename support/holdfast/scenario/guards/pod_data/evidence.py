@@ -148,6 +148,12 @@ class Application:
         """Whether any container mounts a persistent volume."""
         return any(self.mounts(container, Storage.PERSISTENT) for container in self.spec["containers"])
 
+    @property
+    def can_persist_data(self) -> bool:
+        """Whether any container mounts a persistent volume, other than one for logs or a cache."""
+        paths = (path for container in self.spec["containers"] for path in self.mounts(container, Storage.PERSISTENT))
+        return any(not is_scratch_folder(path, None) for path in paths)
+
 
 @dataclass(slots=True)
 class PodData:
@@ -256,7 +262,7 @@ class PodDataAssessor:
             storage = storage_of(application.spec, container, path)
             if scanned is None:
                 # A relative path may lie on any volume, depending on the image's working directory.
-                holds_data = path.startswith("/") or not application.has_persistent_volume
+                holds_data = path.startswith("/") or not application.can_persist_data
             elif storage is Storage.CONTAINER:
                 holds_data = scanned.get(path, False)  # an unchanged file comes back with the image
             else:
@@ -333,7 +339,7 @@ class PodDataAssessor:
 
     def _upload_findings(self, name: str, application: Application) -> list[Finding]:
         """Return a finding if a journey uploads files to an application that seems to have only its pod for them."""
-        if self.profile is None or application.has_persistent_volume:
+        if self.profile is None or application.can_persist_data:
             return []
         for site_name, site in self.profile.web.items():
             if site.workloads[-1:] != [name] or not any(action.files for action in site.actions.values()):
@@ -385,7 +391,7 @@ class PodDataAssessor:
             hosts += [store.name, *store.services]
         for application in filter(None, map(self.application, site.workloads)):
             names_store = any(settings.names_store(hosts) for settings in self._settings(application))
-            if names_store or application.has_persistent_volume:
+            if names_store or application.can_persist_data:
                 return True
         return False
 
