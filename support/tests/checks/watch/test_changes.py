@@ -261,6 +261,19 @@ def test_the_events_show_that_a_job_failed_before_it_was_deleted(reason, uid, fa
     assert settlement.failed_jobs == failed * ("Job migrate failed (BackoffLimitExceeded)",)
 
 
+@pytest.mark.parametrize(("phase", "failed"), [("Succeeded", 0), ("Failed", 1)])
+def test_a_pod_that_runs_once_without_an_owner_counts_as_a_job(phase, failed):
+    def migration(phase):
+        spec = containers("shop:2") | {"restartPolicy": "Never"}
+        return pod("migrate", ownerReferences=[]) | {"spec": spec, "status": {"phase": phase}}
+
+    recording = Recording()
+    assert recording.after(9, migration("Running")).pending == ("Job migrate: it is still running",)
+    settlement = recording.after(9, migration(phase))
+    assert settlement.is_settled
+    assert settlement.failed_jobs == failed * ("Job migrate failed (its pod ended with an error)",)
+
+
 def test_an_operators_pods_are_awaited_and_show_the_new_image():
     recording = Recording(pod("pg-1", "Cluster/pg", "pg:16"))
     recording.after(1, gone=["pg-1"])

@@ -19,7 +19,14 @@ from holdfast.checks.watch.changes.differences import Change, ChangeKind, node_c
 from holdfast.checks.watch.changes.log import NODES, UNRELATED, BlindSpot, ChangeLog, LoggedChange
 from holdfast.checks.watch.changes.namespace import NamespaceTracker
 from holdfast.checks.watch.changes.report import attach_changes
-from holdfast.checks.watch.changes.states import NodeState, Owner, node_state, pod_state, workload_state
+from holdfast.checks.watch.changes.states import (
+    NodeState,
+    Owner,
+    node_state,
+    one_off_pods_as_jobs,
+    pod_state,
+    workload_state,
+)
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import Forbidden, NotFound
 from holdfast.kube.kinds import Json
@@ -217,9 +224,13 @@ class ChangeRecorder:
 
     def _poll_namespace(self, namespace: str, began: float) -> int:
         # Pods come first, so that the lists after them include the owner of every new pod.
-        pods = {pod["metadata"]["uid"]: pod_state(pod, self._cluster.now()) for pod in self._list("pods", namespace)}
+        pod_bodies = self._list("pods", namespace)
+        pods = {pod["metadata"]["uid"]: pod_state(pod, self._cluster.now()) for pod in pod_bodies}
         seen_at = self._clock.now()
-        workloads = {}
+        workloads = {
+            Owner("Job", job["metadata"]["name"]): workload_state("Job", job)
+            for job in one_off_pods_as_jobs(pod_bodies)
+        }
         for kind in ("Job", "Deployment", "StatefulSet", "DaemonSet"):
             bodies = self._daemon_sets(namespace) if kind == "DaemonSet" else self._list(f"{kind.lower()}s", namespace)
             for body in bodies:
