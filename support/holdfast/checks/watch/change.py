@@ -186,7 +186,7 @@ def _await_settlement(
             remedy = "Complete the rollout, or roll it back."
         elif deadline.over:
             reason = f"The change had not settled {format_elapsed(timeout_s)} after {change.title} ended"
-            remedy = "Read the logs of pods that do not start. If it only needs longer, raise `watch.settle_timeout`."
+            remedy = "If a pod does not start, read its logs. If the change is only slow, raise `watch.settle_timeout`."
         else:
             SYSTEM_CLOCK.sleep(POLL_INTERVAL_S)
             continue

@@ -172,11 +172,6 @@ class NamespaceTracker:
         for tracked in self._tracked.values():
             tracked.remember_as_baseline()
 
-    def uid_of(self, owner: Owner) -> str:
-        """Return the uid that a workload or Job had when it was last seen."""
-        workload = self._tracked[owner].last_known
-        return workload.uid if workload else ""
-
     def is_related(self, owner: Owner, edited_until: float) -> bool:
         """Return whether the command may have changed this owner. An edit after `edited_until` is not the command's."""
         tracked = self._tracked[owner]

@@ -15,15 +15,15 @@ from math import inf
 
 from holdfast.base.ownership import MANAGED
 from holdfast.base.waiting import SYSTEM_CLOCK, Clock
-from holdfast.checks.watch.changes.differences import Change, ChangeKind, node_changes
+from holdfast.checks.watch.changes.differences import ChangeKind, node_changes
 from holdfast.checks.watch.changes.log import NODES, UNRELATED, BlindSpot, ChangeLog, LoggedChange
 from holdfast.checks.watch.changes.namespace import NamespaceTracker
 from holdfast.checks.watch.changes.report import attach_changes
+from holdfast.checks.watch.changes.stand_in_jobs import failed_jobs_in, one_off_pods_as_jobs
 from holdfast.checks.watch.changes.states import (
     NodeState,
     Owner,
     node_state,
-    one_off_pods_as_jobs,
     pod_state,
     workload_state,
 )
@@ -40,14 +40,6 @@ _NODE_INTERVAL_S = 2.0
 _RETRY_INTERVAL_S = 3.0
 _OBJECTS_PER_SECOND = 50  # of each namespace, and of the nodes
 _MAX_FAILED_JOBS = 10
-# The reasons of the event that the Job controller records when a Job has failed for good.
-_JOB_FAILURES = (
-    "BackoffLimitExceeded",
-    "DeadlineExceeded",
-    "PodFailurePolicy",
-    "FailedIndexes",
-    "MaxFailedIndexesExceeded",
-)
 
 
 @dataclass(frozen=True, slots=True)
@@ -109,7 +101,7 @@ class ChangeRecorder:
         self._nodes: dict[str, NodeState] | None = None  # by uid
         self._may_list_daemon_sets = dict.fromkeys(owners, True)
         self._failed_jobs: deque[str] = deque(maxlen=_MAX_FAILED_JOBS)
-        self._vanished_jobs: dict[str, dict[str, Owner]] = {namespace: {} for namespace in owners}  # by uid
+        self._failed_before: dict[str, set[str]] = {}  # the uids of Jobs, by namespace
         self._edited_until = inf
         self._lock = threading.Lock()  # never held during an API call
         self._stopped = threading.Event()
@@ -229,38 +221,34 @@ class ChangeRecorder:
         seen_at = self._clock.now()
         workloads = {
             Owner("Job", job["metadata"]["name"]): workload_state("Job", job)
-            for job in one_off_pods_as_jobs(pod_bodies)
+            for job in [*self._newly_failed_jobs(namespace), *one_off_pods_as_jobs(pod_bodies)]
         }
         for kind in ("Job", "Deployment", "StatefulSet", "DaemonSet"):
             bodies = self._daemon_sets(namespace) if kind == "DaemonSet" else self._list(f"{kind.lower()}s", namespace)
             for body in bodies:
                 workloads[Owner(kind, body["metadata"]["name"])] = workload_state(kind, body)
-        late_failures = self._failures_of_vanished_jobs(namespace)
 
         tracker = self._trackers[namespace]
         with self._lock:
             if self._stopped.is_set():
                 return 0
-            for owner, change in [*late_failures, *tracker.update(began, workloads, pods)]:
+            for owner, change in tracker.update(began, workloads, pods):
                 is_related = tracker.is_related(owner, self._edited_until)
                 group = self._name_of(owner, namespace) if is_related else UNRELATED
                 self.log.add(group, LoggedChange(seen_at, namespace, change))
                 if is_related and change.kind is ChangeKind.JOB_FAILED:
                     self._failed_jobs.append(str(change))
-                if is_related and change.kind is ChangeKind.JOB_GONE:
-                    self._vanished_jobs[namespace][tracker.uid_of(owner)] = owner
         return len(pods) + len(workloads)
 
-    def _failures_of_vanished_jobs(self, namespace: str) -> list[tuple[Owner, Change]]:
-        """Read from the events which Jobs failed just before their deletion, as under `ttlSecondsAfterFinished: 0`."""
-        vanished = self._vanished_jobs[namespace]
-        if not vanished:
+    def _newly_failed_jobs(self, namespace: str) -> list[Json]:
+        """Return the Jobs whose events show a failure since the first poll, even if they were deleted at once."""
+        try:
+            events = self._cluster.list("events", namespace, fields="involvedObject.kind=Job,type=Warning")
+        except Forbidden:
             return []
-        failures = []
-        for event in self._cluster.list("events", namespace, fields="involvedObject.kind=Job,type=Warning"):
-            if event["reason"] in _JOB_FAILURES and (job := vanished.pop(event["involvedObject"]["uid"], None)):
-                failures.append((job, Change(ChangeKind.JOB_FAILED, str(job), event["reason"])))
-        return failures
+        jobs = {job["metadata"]["uid"]: job for job in failed_jobs_in(events)}
+        failed_before = self._failed_before.setdefault(namespace, set(jobs))
+        return [job for uid, job in jobs.items() if uid not in failed_before]
 
     def _poll_nodes(self, began: float) -> int:
         nodes = {node["metadata"]["uid"]: node_state(node) for node in self._list("nodes", None)}

@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Mapping
 from dataclasses import dataclass
 from datetime import datetime
 from typing import NamedTuple
 
 from holdfast.base.english import counted
+from holdfast.checks.watch.changes.stand_in_jobs import is_one_off
 from holdfast.kube.kinds import Json
 from holdfast.kube.workloads import crash_looping, desired_pod_count, is_finished, is_ready, why_not_started
 
@@ -125,19 +126,6 @@ def workload_state(kind: str, body: Json) -> WorkloadState:
     )
 
 
-def one_off_pods_as_jobs(pods: Iterable[Json]) -> Iterator[Json]:
-    """Yield a Job for each pod that runs once without an owner, like a migration from `kubectl run --restart=Never`."""
-    for pod in filter(_is_one_off, pods):
-        if "deletionTimestamp" not in pod["metadata"]:  # a pod that is deleted ends as Failed too
-            ended = {"Succeeded": "Complete", "Failed": "Failed"}.get(pod.get("status", {}).get("phase"))
-            conditions = [{"type": ended, "status": "True", "reason": "its pod ended with an error"}]
-            yield {"metadata": pod["metadata"], "spec": {"template": pod}, "status": {"conditions": conditions}}
-
-
-def _is_one_off(pod: Json) -> bool:
-    return _controller_of(pod) is None and pod["spec"].get("restartPolicy", "Always") != "Always"
-
-
 def node_state(node: Json) -> NodeState:
     """Return the state of a node."""
     return NodeState(
@@ -192,7 +180,7 @@ def _controller_of(body: Json) -> Owner | None:
 
 def _owner_of_pod(pod: Json) -> Owner:
     """Return a pod's owner. A ReplicaSet is named "<its owner>-<hash>", which saves listing the ReplicaSets."""
-    owner = _controller_of(pod) or Owner("Job" if _is_one_off(pod) else "Pod", pod["metadata"]["name"])
+    owner = _controller_of(pod) or Owner("Job" if is_one_off(pod) else "Pod", pod["metadata"]["name"])
     labels = pod["metadata"].get("labels", {})
     if owner.kind == "ReplicaSet":
         for kind, label in (("Deployment", "pod-template-hash"), ("Rollout", "rollouts-pod-template-hash")):
