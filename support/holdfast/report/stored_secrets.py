@@ -36,8 +36,11 @@ _SECRET_PLACES = re.compile(
       | (?i:password|identified\ by)\ '([^']+)'""",
     re.VERBOSE,
 )
-# Looks generated, whatever its name is. No Kubernetes name, region or ordinary word has this form.
-_GENERATED = re.compile(r"(?=.*[a-z])(?=.*[A-Z])(?=.*\d)[\w+=-][\w+/=-]{11,}|[0-9a-fA-F-]{32,}")
+# A value that looks random: a mix of both cases and digits, a long run of letters and digits, or a UUID.
+_RANDOM_VALUE = re.compile(
+    r"(?=.*[a-z])(?=.*[A-Z])(?=.*\d)[^\s:@]{16,}|(?=.*\d)(?=.*[a-z])[a-z\d]{24,}|[a-f\d-]{36}|([A-Z\d]{4,}-){3,}[A-Z\d]+"
+)
+_VERSION_NAME = re.compile(r"(sha|commit|revision|version|release|tag)$", re.IGNORECASE)
 _LONGEST_SECRET = 16 * 1024  # characters in Base64; a longer value is a file
 
 
@@ -92,8 +95,8 @@ def mask_stored_credentials(cluster: Cluster, namespace: str) -> None:
     protect_user_names(values)
     for reference, value in values.items():
         credentials = list(secrets_in_text(value, is_credential_name))
-        is_generated = _GENERATED.fullmatch(value.strip()) and not _is_harmless_key(reference.partition("/")[2])
-        if is_generated or is_credential_name(reference):
+        is_name = _is_harmless_key(reference.partition("/")[2]) or _VERSION_NAME.search(reference)
+        if is_credential_name(reference) or (_RANDOM_VALUE.fullmatch(value.strip()) and not is_name):
             credentials.append(value)
         REDACTOR.register(*filter(_can_mask_everywhere, credentials))
 

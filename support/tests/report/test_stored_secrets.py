@@ -72,13 +72,21 @@ def test_only_credentials_are_masked_in_all_output(monkeypatch: pytest.MonkeyPat
     assert redactor.redact(f"{readable} sk-4711 in-url-1") == f"{readable} {MASK} {MASK}"
 
 
-@pytest.mark.parametrize("value", ["k9LicenseOtter5521\n", "3f2a9c1e-77b0-4c1d-9e55-0a1b2c3d4e5f"])
+@pytest.mark.parametrize(
+    "value",
+    [
+        "k9LicenseOtter5521\n",
+        "/k9LicenseOtter5521==",
+        "K9LIC-ENSE0-TTER5-521X7",
+        "3f2a9c1e-77b0-4c1d-9e55-0a1b2c3d4e5f",
+    ],
+)
 def test_a_generated_value_is_masked_in_all_output_under_any_name(monkeypatch: pytest.MonkeyPatch, value: str) -> None:
     redactor = Redactor()
     monkeypatch.setattr(stored_secrets, "REDACTOR", redactor)
-    stored = secrets(license=value, DB_NAME="ShopOrders2024", BUCKET="shop-backups-2024")
+    stored = secrets(license=value, DB_NAME="ShopOrders2024Prod", BUCKET="shop-backups-2024", GIT_SHA=20 * "a1")
     stored_secrets.mask_stored_credentials(FakeCluster(secrets=stored), "shop")
-    readable = "ShopOrders2024 shop-backups-2024"
+    readable = f"ShopOrders2024Prod shop-backups-2024 {20 * 'a1'}"
     assert redactor.redact(f"seat {value.strip()} {readable}") == f"seat {MASK} {readable}"
 
 
