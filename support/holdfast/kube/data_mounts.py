@@ -10,13 +10,18 @@ TEMPORARY_FOLDER = re.compile(r"^/etc/|(^|[/._-])(tmp|temp|run|cache|logs?|shm|s
 _DATA_PATH = re.compile(r"[/._-](data|storage|uploads?|media|attachments|files|db|state)($|[/._-])")
 # How charts name the volume that `persistence.enabled` controls. "shared-data" usually holds code, so it is left out.
 _DATA_VOLUME = re.compile(r"^data$|storage|persistence|-db$")
-# Web servers keep only buffers there.
-_STATE_PATH = re.compile(r"/var/lib/(?!nginx|haproxy|varnish|apache|php)")
+_WEB_SERVERS = "nginx|haproxy|varnish|apache|php"  # they keep only buffers under /var/lib
+_STATE_PATH = re.compile(rf"/var/lib/(?!{_WEB_SERVERS})")
 _SCRATCH_VOLUME = re.compile(r"(^|-)(tmp|temp|scratch|cache)($|-)")
-# What frameworks generate while they serve. Lost sessions are for a scenario to judge.
+# Folders that frameworks fill at run time. Sessions are among them, because a scenario checks whether they survive.
 _GENERATED_FOLDER = re.compile(
-    r"/(\w*cache|sessions|locks|views|work|secrets|\.(next|npm|pm2|aspnet))/|/static(?!.*upload)", re.IGNORECASE
+    rf"""/(\w*cache|\w*sessions?|locks|secrets|conf|conf\.d|configstore|\.(next|npm|pm2|aspnet))/
+       | /(framework/views|templates_c|generated/(code|metadata)|work/(Catalina|Tomcat))/
+       | /static(files)?/(?!.*(upload|media|files))
+       | ^/var/lib/({_WEB_SERVERS})\d*/""",
+    re.IGNORECASE | re.VERBOSE,
 )
+LOG_OR_CACHE_FOLDER = re.compile(r"/(logs?|cache|tmp)(/|$)")
 
 
 def is_meant_for_data(mount: Json) -> bool:
@@ -33,7 +38,7 @@ def may_hold_data(mount: Json) -> bool:
 
 
 def is_scratch_folder(path: str, mount: Json | None) -> bool:
-    """Return whether nobody expects new files in this folder to last. `mount` is the volume mount that holds it."""
+    """Return whether new files in this folder are disposable. `mount` is the volume mount that holds it."""
     if mount and _SCRATCH_VOLUME.search(mount["name"]) and not is_meant_for_data(mount):
         return True
     if _DATA_PATH.search(path):

@@ -123,7 +123,9 @@ def test_a_host_path_is_persistent_only_for_a_pod_that_is_pinned_to_its_node(mon
     assert "not injected" not in plan_of_shutdown(api)
 
 
-@pytest.mark.parametrize(("path", "is_refused"), [("/var/log/books", True), ("/srv/books", False)])
+@pytest.mark.parametrize(
+    ("path", "is_refused"), [("/var/log/books", True), ("/srv/books", False), ("/etc/books", False)]
+)
 def test_a_claim_for_logs_is_no_place_for_what_a_journey_writes(monkeypatch, path, is_refused):
     assert bool(refusal(running(monkeypatch, NO_SHELL, path, CLAIM), site=WRITE)) is is_refused
 
@@ -140,7 +142,17 @@ def test_a_website_that_takes_uploads_needs_a_place_for_them(monkeypatch):
 
 
 @pytest.mark.parametrize(
-    "folder", ["/app/uploads", "/data/packages", "/wiki", "/root/.notes", "/app/static/uploads", "/etc/links/data"]
+    "folder",
+    [
+        "/app/uploads",
+        "/data/packages",
+        "/wiki",
+        "/root/.notes",
+        "/app/static/uploads",
+        "/etc/links/data",
+        "/work/data",
+        "/srv/static-site",
+    ],
 )
 def test_new_files_outside_any_volume_are_protected_whatever_their_folder_is_called(monkeypatch, folder):
     api = running(monkeypatch, f"changed {folder}/\nend of scan", volume=None)
@@ -154,6 +166,7 @@ def test_new_files_outside_any_volume_are_protected_whatever_their_folder_is_cal
     [
         *("/tmp/uploads", "/etc", "/etc/nginx/conf.d", "/var/log/app", "/app/.next/server", "/app/static/CACHE/js"),
         *("/var/www/storage/framework/views", "/var/lib/php/sessions", "/usr/local/tomcat/work/Catalina"),
+        *("/opt/bitnami/nginx/conf", "/app/flask_session", "/var/lib/nginx/body", "/app/staticfiles/admin"),
     ],
 )
 def test_what_a_framework_generates_is_no_data(monkeypatch, folder):
@@ -161,15 +174,16 @@ def test_what_a_framework_generates_is_no_data(monkeypatch, folder):
 
 
 def test_new_files_on_any_ephemeral_volume_are_protected_and_no_customer_is_named(monkeypatch):
-    api = running(monkeypatch, "changed /wiki/pages/maria/\nend of scan", "/wiki")
-    assert "under /wiki/pages, are on an emptyDir" in refusal(api)
+    api = running(monkeypatch, "changed /wiki/data/pages/maria/\nend of scan", "/wiki")
+    assert "files under /wiki/data/pages were written after start-up, and are on an emptyDir" in refusal(api)
     assert not refusal(api, fault("processes-killed"))
+    assert "a journey uploads files" in refusal(api, fault("processes-killed"), site=UPLOAD)
     assert not refusal(running(monkeypatch, "changed /wiki/pages/\nend of scan", "/wiki", CLAIM))
 
 
 @pytest.mark.parametrize(
     ("ready", "restarts", "on_volume", "end"),
-    [(100, 0, False, 105), (130, 0, True, 130), (900, 0, False, 105), (130, 1, False, 130), (130, 1, True, 15)],
+    [(100, 0, False, 105), (185, 0, True, 185), (900, 0, False, 105), (130, 1, False, 130), (130, 1, True, 15)],
     ids=["no probe", "probe", "ready again", "restarted", "volume of a restarted container"],
 )
 def test_the_startup_ends_when_the_pod_first_becomes_ready(ready, restarts, on_volume, end):
@@ -179,7 +193,8 @@ def test_the_startup_ends_when_the_pod_first_becomes_ready(ready, restarts, on_v
     times = {"Initialized": 10, "ContainersReady": ready}
     conditions = [{"type": kind, "status": "True", "lastTransitionTime": at(time)} for kind, time in times.items()]
     container = {"name": "books", "restartCount": restarts, "state": {"running": {"startedAt": at(100)}}}
-    pod = {"status": {"conditions": conditions, "containerStatuses": [container]}}
+    spec = {"containers": [{"readinessProbe": {"initialDelaySeconds": 30}}]}
+    pod = {"spec": spec, "status": {"conditions": conditions, "containerStatuses": [container]}}
     assert end_of_startup(pod, "books", on_volume=on_volume) == end
 
 

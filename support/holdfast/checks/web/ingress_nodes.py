@@ -51,7 +51,8 @@ class PageResponses(TimedResponses):
 def request_at_every_address(system: Installation) -> PageResponses:
     """Request the page at each ingress address often enough to hit every pod with high probability.
 
-    Raise Unknown if the observer is blocked, the page is a wrong guess, or the system has its own Python class.
+    Raise Unknown if the observer is blocked, the profile names no page and `/` is not public, or the system has its own
+    Python class.
     """
     if not isinstance(system, GenericSystem):
         raise Unknown(
@@ -80,7 +81,7 @@ def _require_known_page(system: Installation, pages: Collection[HttpResponse]) -
             Explanation(
                 "The profile does not say which page customers open, and the home page is not public.",
                 observations=list(dict.fromkeys(page_problem(page, site) for page in pages)),
-                remedies=["Set the website's `page` to a public page, or its `status` to this code."],
+                remedies=["Set the website's `page` to a public page, or set its `status` to the status code above."],
             )
         )
 

@@ -10,7 +10,13 @@ from pathlib import PurePosixPath
 
 from holdfast.findings.finding import Finding, Rule, Stops
 from holdfast.kube import Cluster, Json
-from holdfast.kube.data_mounts import TEMPORARY_FOLDER, is_meant_for_data, is_scratch_folder, may_hold_data
+from holdfast.kube.data_mounts import (
+    LOG_OR_CACHE_FOLDER,
+    TEMPORARY_FOLDER,
+    is_meant_for_data,
+    is_scratch_folder,
+    may_hold_data,
+)
 from holdfast.kube.meshes import containers_without_sidecars
 from holdfast.kube.workloads import mount_containing
 from holdfast.profiles import Profile
@@ -57,7 +63,7 @@ FILES_IN_CONTAINER = Rule(
     "Copy the files out of the running pod first, because any change to the pod template erases them. Then keep "
     f"them on a PersistentVolumeClaim or in a bucket. If they are only a cache or a copy, {_OPT_OUT}",
     Stops.RESTART,
-    summary="an application keeps files on no volume",
+    summary="an application keeps files outside any volume",
     promises=("WB-107",),
 )
 WRITES_WITHOUT_STORE = Rule(
@@ -76,7 +82,7 @@ EPHEMERAL_VOLUME = Rule(
 
 _SCANNED_PODS = 3
 _LISTED_FILES = 3
-_SHOWN_LEVELS = 2  # of a folder's path: a deeper folder may be named after a customer
+_SHOWN_LEVELS = 3  # of a folder's path: a deeper folder may be named after a customer
 _CONFIGURATION = {"configMap", "secret", "projected", "downwardAPI", "image"}
 _SAME_POD = re.compile(r"//(localhost|127\.0\.0\.1|unix)")
 _TELEMETRY_IMAGE = re.compile(r"filebeat|fluent|vector|promtail|alloy|opentelemetry|otel|datadog")
@@ -152,7 +158,7 @@ class Application:
     def can_persist_data(self) -> bool:
         """Whether any container mounts a persistent volume, other than one for logs or a cache."""
         paths = (path for container in self.spec["containers"] for path in self.mounts(container, Storage.PERSISTENT))
-        return any(not is_scratch_folder(path, None) for path in paths)
+        return any(not LOG_OR_CACHE_FOLDER.search(path) for path in paths)
 
 
 @dataclass(slots=True)
@@ -227,22 +233,23 @@ class PodDataAssessor:
         files: dict[str, Storage] = {}
         timed_out_pods: set[str] = set()
         for container in application.spec["containers"]:
-            files |= self._database_files(application, container, timed_out_pods)
+            files |= self._data_paths(application, container, timed_out_pods)
         new_folders = {path: files.pop(path) for path in list(files) if path.endswith("/")}
         persistent = [path for path, storage in files.items() if storage is Storage.PERSISTENT]
         findings = _file_findings(files)
         if not findings:
             # Files in a folder do not prove that the journey writes there, so its finding still guards a restart.
             findings = [*self._folder_findings(application), *self._journey_findings(name, application)]
-        blocked = {finding.rule.stops for finding in findings}
-        further = _new_file_findings(new_folders) or self._upload_findings(name, application)
-        findings += [finding for finding in further if finding.rule.stops is Stops.RESTART or not blocked]
+        for finding in [*_new_file_findings(new_folders), *self._upload_findings(name, application)]:
+            stops_more = finding.rule.stops is Stops.RESTART and all(
+                known.rule is not finding.rule for known in findings
+            )
+            if stops_more or not findings:
+                findings.append(finding)
         findings = findings or _ephemeral_volume_warnings(application)
         return PodData(findings, application.has_persistent_volume, persistent, timed_out_pods)
 
-    def _database_files(
-        self, application: Application, container: Json, timed_out_pods: set[str]
-    ) -> dict[str, Storage]:
+    def _data_paths(self, application: Application, container: Json, timed_out_pods: set[str]) -> dict[str, Storage]:
         """Return a container's database files and folders with new files, each with its kind of storage.
 
         A search of the running pods takes precedence over the files that the settings name. A pod whose search does not
@@ -429,7 +436,7 @@ def _new_file_findings(folders: dict[str, Storage]) -> list[Finding]:
         if not paths:
             continue
         shown = ", ".join(map(str, sorted(paths)[:_LISTED_FILES]))
-        message = f"files written since the start-up, under {shown}, are on {storage.value}, which is"
+        message = f"files under {shown} were written after start-up, and are on {storage.value}, which is"
         if storage is Storage.CONTAINER:
             findings.append(FILES_IN_CONTAINER.found(f"{message} erased by a restart"))
         else:

@@ -17,14 +17,18 @@ _DATABASE_FILES = (
     *(f"*.{suffix}" for suffix in DATABASE_SUFFIXES),
     *("*.aof", "*.rdb", "PG_VERSION", "ibdata1", "WiredTiger.wt", "MANIFEST-[0-9]*"),
 )
-_SCRATCH_FILES = "*.log|*.log.*|*_log|*.out|*.pid|*.lock|*.tmp|*.pyc|*-shm|*-journal|celerybeat*|*heartbeat*|healthy"
+_SCRATCH_FILES = (
+    *("*.log", "*.log.*", "access_log", "error_log", "*.out", "*.pid", "*.lock", "*.tmp", "*.pyc"),
+    *("*.*-shm", "*.*-journal", "celerybeat*", "*heartbeat", "healthy"),
+)
 _MIN_STARTUP_S = 5  # without a readiness probe, a container is ready before its entrypoint has written anything
-_MAX_STARTUP_S = 60  # a pod that became ready later than this may have been ready, and taken data, before
+_MAX_STARTUP_S = 60  # a later ready time may be a recovery, and the pod may have stored data before it
 # Only shell builtins and `date`, because small images have no `find`. `date` runs only for a file that is newer than
 # every file known to be from the start-up. The walk is bounded, so that it does not slow a pod with a low CPU limit.
 # Each subtree of a starting point has its own budget, so that a large one does not hide the others.
 _SCRIPT = """
-reference=$1 startup_end=$2 skipped=$3 from_startup=; shift 3
+reference=$1 startup_end=$2 skipped=$3 newest_startup_file=; shift 3
+[ ! -e "$reference" ] || [ "$(date -r "$reference" +%s)" -gt "$startup_end" ] || newest_startup_file=$reference
 report() {
     [ -f "$1" ] && [ ! -L "$1" ] || return 0
     state=unchanged
@@ -33,10 +37,10 @@ report() {
     echo "$state $1"
 }
 is_newer_than_startup() {
-    [ -z "$from_startup" ] || [ "$1" -nt "$from_startup" ] || return 1
+    [ -z "$newest_startup_file" ] || [ "$1" -nt "$newest_startup_file" ] || return 1
     [ -f "$1" ] && [ -s "$1" ] && [ ! -L "$1" ] || return 1
     [ "$(date -r "$1" +%s)" -le "$startup_end" ] || return 0
-    from_startup=$1
+    newest_startup_file=$1
     return 1
 }
 walk() {
@@ -71,7 +75,7 @@ for path; do
         walk "${PWD%/}" 0
     elif cd -P "${path%/*}/"; then report "${PWD%/}/${path##*/}"; fi
 done
-""".replace("DATABASE_FILES", "|".join(_DATABASE_FILES)).replace("SCRATCH_FILES", _SCRATCH_FILES)
+""".replace("DATABASE_FILES", "|".join(_DATABASE_FILES)).replace("SCRATCH_FILES", "|".join(_SCRATCH_FILES))
 
 
 def scan_command(
@@ -87,7 +91,7 @@ def scan_command(
 
 
 def end_of_startup(pod: Json, container: str, *, on_volume: bool) -> int:
-    """Return the Unix time until which a container's files count as part of its start, so that a new pod has them too.
+    """Return the Unix time at which a container's start-up ended. A new pod would recreate any file written before it.
 
     A volume also holds what the container wrote before it was restarted. Return 0 if the start is unknown.
     """
@@ -103,7 +107,11 @@ def end_of_startup(pod: Json, container: str, *, on_volume: bool) -> int:
         int(datetime.fromisoformat(time).timestamp())
         for time in (started_at, since.get("ContainersReady") or started_at)
     )
-    return ready if _MIN_STARTUP_S < ready - started <= _MAX_STARTUP_S else started + _MIN_STARTUP_S
+    probes = [
+        spec.get(probe) or {} for spec in pod["spec"]["containers"] for probe in ("startupProbe", "readinessProbe")
+    ]
+    longest_s = _MAX_STARTUP_S + max(probe.get("initialDelaySeconds", 0) for probe in probes)
+    return ready if _MIN_STARTUP_S < ready - started <= longest_s else started + _MIN_STARTUP_S
 
 
 def _container_status(pod: Json, container: str) -> Json:
