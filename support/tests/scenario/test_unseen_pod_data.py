@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import os
+import shutil
 import subprocess
+import time
 from datetime import UTC, datetime
 
 import pytest
@@ -191,7 +193,9 @@ def test_the_startup_ends_when_the_pod_first_becomes_ready(ready, restarts, on_v
         return datetime.fromtimestamp(seconds, UTC).isoformat()
 
     times = {"Initialized": 10, "ContainersReady": ready}
-    conditions = [{"type": kind, "status": "True", "lastTransitionTime": at(time)} for kind, time in times.items()]
+    conditions = [
+        {"type": kind, "status": "True", "lastTransitionTime": at(seconds)} for kind, seconds in times.items()
+    ]
     container = {"name": "books", "restartCount": restarts, "state": {"running": {"startedAt": at(100)}}}
     spec = {"containers": [{"readinessProbe": {"initialDelaySeconds": 30}}]}
     pod = {"spec": spec, "status": {"conditions": conditions, "containerStatuses": [container]}}
@@ -199,7 +203,10 @@ def test_the_startup_ends_when_the_pod_first_becomes_ready(ready, restarts, on_v
 
 
 @pytest.mark.process
-def test_a_real_shell_reports_only_folders_with_files_from_after_the_startup(tmp_path):
+def test_a_shell_without_find_reports_only_folders_with_files_from_after_the_startup(tmp_path, tmp_path_factory):
+    programs = tmp_path_factory.mktemp("bin")
+    for name in ("sh", "date"):
+        (programs / name).symlink_to(shutil.which(name))
     written_at = {
         "app/from-image.py": 1000,
         "app/settings.json": 2000,
@@ -210,10 +217,28 @@ def test_a_real_shell_reports_only_folders_with_files_from_after_the_startup(tmp
         "packages/a.whl": 3000,
         "packages/b.whl": 3000,
     }
-    for name, time in written_at.items():
+    for name, seconds in written_at.items():
         (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
         (tmp_path / name).write_text("content")
-        os.utime(tmp_path / name, (time, time))
-    output = subprocess.run(scan_command([str(tmp_path)], [], 2000), capture_output=True, text=True, check=True).stdout
+        os.utime(tmp_path / name, (seconds, seconds))
+    command = scan_command([str(tmp_path)], [], 2000)
+    output = subprocess.run(command, env={"PATH": str(programs)}, capture_output=True, text=True, check=True).stdout
     assert output.splitlines()[:-1] == [f"changed {tmp_path}/my wiki/pages/", f"changed {tmp_path}/packages/"]
     assert parse_scan(output) == {f"{tmp_path}/my wiki/pages/": True, f"{tmp_path}/packages/": True}
+
+
+@pytest.mark.process
+def test_find_reports_deep_files_and_restored_ones(tmp_path):
+    def restore(*names):
+        for name in names:
+            (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
+            (tmp_path / name).write_text("content")
+            os.utime(tmp_path / name, (1000, 1000))
+
+    restore("app/from-image.py")
+    startup_end = int(time.time())
+    time.sleep(1.1)  # a change time cannot be set
+    restore("restored/.notes", "1/2/3/4/5/6/7/8/deep.txt", "app/server.log", "app/cache/page.html")
+    command = scan_command([str(tmp_path)], [], startup_end)
+    output = subprocess.run(command, capture_output=True, text=True, check=True).stdout
+    assert parse_scan(output) == {f"{tmp_path}/restored/": True, f"{tmp_path}/1/2/3/4/5/6/7/8/": True}

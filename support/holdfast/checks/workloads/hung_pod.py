@@ -53,7 +53,7 @@ def freeze_one_pod(world: World, workload: str) -> HungPod:
     application = system.the(Workload, system.application)
     pods = application.ready_pods()
     if len(pods) < 2:  # the others have to serve
-        raise Unknown(f"{len(pods)} pods of the application are ready, two are needed")
+        raise Unknown(f"this needs two ready pods of the application, but it has {len(pods)}")
     pods = pods_with_traffic(world, application)
     weaknesses = _readiness_probe_weaknesses(system, pods[0])
     fault_injector, before = injector(world), SYSTEM_CLOCK.now()

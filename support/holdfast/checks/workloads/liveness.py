@@ -37,7 +37,7 @@ def freeze_main_process(world: World, workload: str) -> HungProcess:
     system = world.installation
     pods = system.parts.ready_pods(workload)
     if len(pods) < 2:  # one hangs, another one must be there to go on
-        raise Unknown(f"{len(pods)} pods of {the(workload)} are ready, two are needed")
+        raise Unknown(f"this needs two ready pods of {the(workload)}, but it has {len(pods)}")
     pod, fault_injector = pods[0], injector(world)
     before, events = read_container_state(system, workload, pod), frozenset(_liveness_events(system, pod))
     at = SYSTEM_CLOCK.now()

@@ -13,6 +13,9 @@ _END = "end of scan"
 _WRITTEN_AT_POD_START = "/etc/hostname"
 _SYSTEM_FOLDERS = ("/proc", "/sys", "/dev", "/bin", "/sbin", "/lib", "/usr/lib", "/usr/share", "/usr/local/lib")
 _PACKAGE_DATABASES = ("/var/lib/dnf", "/var/lib/rpm")
+_LIBRARIES = ("node_modules", "*-packages", "vendor", "include", "__pycache__", ".git")
+# These may hold so many new files that they would crowd out the others.
+_BUSY_FOLDERS = ("tmp", "log", "logs", "*cache", "*session", "*sessions")
 _DATABASE_FILES = (
     *(f"*.{suffix}" for suffix in DATABASE_SUFFIXES),
     *("*.aof", "*.rdb", "PG_VERSION", "ibdata1", "WiredTiger.wt", "MANIFEST-[0-9]*"),
@@ -23,10 +26,12 @@ _SCRATCH_FILES = (
 )
 _MIN_STARTUP_S = 5  # without a readiness probe, a container is ready before its entrypoint has written anything
 _MAX_STARTUP_S = 60  # a later ready time may be a recovery, and the pod may have stored data before it
-# Only shell builtins and `date`, because small images have no `find`. `date` runs only for a file that is newer than
-# every file known to be from the start-up. The walk is bounded, so that it does not slow a pod with a low CPU limit.
-# Each subtree of a starting point has its own budget, so that a large one does not hide the others.
-_SCRIPT = """
+# `walk` uses only shell builtins and `date`, because small images have no `find`. `date` runs only for a file that is
+# newer than every file known to be from the start-up. The walk is bounded, so that it does not slow a pod with a low
+# CPU limit. Each subtree of a starting point has its own budget, so that a large one does not hide the others.
+# `find_new_files` also sees deep files, and those that tar or rsync has restored with their old modification time.
+# BusyBox compares the change time only in whole minutes.
+_TEMPLATE = """
 reference=$1 startup_end=$2 skipped=$3 newest_startup_file=; shift 3
 [ ! -e "$reference" ] || [ "$(date -r "$reference" +%s)" -gt "$startup_end" ] || newest_startup_file=$reference
 report() {
@@ -60,10 +65,18 @@ walk() {
         [ "$budget" -gt 0 ] || return 0
         [ -d "$folder" ] && [ ! -L "$folder" ] || continue
         case $skipped in *":$folder:"*) continue;; esac
-        case ${folder##*/} in node_modules|*-packages|vendor|include|__pycache__|.git) continue;; esac
+        case ${folder##*/} in LIBRARIES) continue;; esac
         budget=$((budget - 1))
         walk "$folder" $(($2 + 1))
     done
+}
+find_new_files() {
+    is_new="-newerct @$((startup_end + 1))"
+    find / -maxdepth 0 $is_new > /dev/null || is_new="-cmin -$((($(date +%s) - startup_end) / 60))"
+    find "$PWD" -xdev -type d \\( PRUNED \\) -prune -o -type f -size +0 $is_new -print | head -n 1000 |
+        while read -r file; do
+            case ${file##*/} in DATABASE_FILES|*-wal|SCRATCH_FILES) ;; *) echo "changed ${file%/*}/";; esac
+        done
 }
 start=$PWD
 for path; do
@@ -73,9 +86,16 @@ for path; do
         cd -P "$path" || continue
         case $skipped in *":$PWD:"*) continue;; esac
         walk "${PWD%/}" 0
+        find_new_files
     elif cd -P "${path%/*}/"; then report "${PWD%/}/${path##*/}"; fi
 done
-""".replace("DATABASE_FILES", "|".join(_DATABASE_FILES)).replace("SCRATCH_FILES", "|".join(_SCRATCH_FILES))
+"""
+_SCRIPT = (
+    _TEMPLATE.replace("DATABASE_FILES", "|".join(_DATABASE_FILES))
+    .replace("SCRATCH_FILES", "|".join(_SCRATCH_FILES))
+    .replace("LIBRARIES", "|".join(_LIBRARIES))
+    .replace("PRUNED", " -o ".join(f"-name '{name}'" for name in (*_LIBRARIES, *_BUSY_FOLDERS)))
+)
 
 
 def scan_command(
