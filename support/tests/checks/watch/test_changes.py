@@ -4,7 +4,7 @@ import json
 import pickle
 import threading
 from dataclasses import asdict
-from datetime import UTC, datetime
+from datetime import UTC, datetime, timedelta
 
 import pytest
 
@@ -27,6 +27,7 @@ IN_PROFILE = [
     Owner("Cluster", "pg"),
 ]
 DEADLINE_EXCEEDED = [{"type": "Progressing", "status": "False", "reason": "ProgressDeadlineExceeded"}]
+NOW = datetime(2026, 1, 1, tzinfo=UTC)
 OUTAGE = Unreachable(0, "the API server did not respond", "connection refused")
 
 
@@ -252,7 +253,7 @@ def job_event(name="migrate", uid="migrate", reason="BackoffLimitExceeded"):
         "kind": "Event",
         "metadata": {"name": "event"},
         "reason": reason,
-        "involvedObject": {"name": name, "uid": uid},
+        "involvedObject": {"kind": "Job", "name": name, "uid": uid},
     }
 
 
@@ -292,6 +293,22 @@ def test_a_pod_that_runs_once_without_an_owner_counts_as_a_job(phase, failed):
     assert settlement.is_settled
     assert settlement.failed_jobs == failed * ("Job migrate failed (its pod ended with an error)",)
     assert Recording(migration("Running")).after(9, migration(phase)).failed_jobs == ()  # it began before the command
+
+
+@pytest.mark.parametrize(
+    ("name", "age_s", "is_settled"), [("web-2", 0, False), ("web-2", 60, True), ("web-1", 0, True)]
+)
+def test_a_new_pod_that_is_failing_its_liveness_probe_is_awaited(name, age_s, is_settled):
+    event = {
+        "kind": "Event",
+        "metadata": {"name": "event"},
+        "involvedObject": {"kind": "Pod", "uid": name},
+        "message": "Liveness probe failed: HTTP probe failed with statuscode: 404",
+        "lastTimestamp": (NOW - timedelta(seconds=age_s)).isoformat(),
+    }
+    recording = Recording(pod("web-1"))
+    recording.api.now = lambda: NOW
+    assert recording.after(9, workload(image="shop:2"), pod("web-2"), event).is_settled is is_settled
 
 
 def test_an_operators_pods_are_awaited_and_show_the_new_image():

@@ -122,6 +122,8 @@ class _Tracked:
         for uid, pod in self.pods.items():
             if pod.is_terminating and uid not in self.terminating_before:
                 return Unfinished(self.owner, f"pod {pod.name} is still terminating")
+            if pod.is_failing_liveness and pod.should_be_ready and uid not in self.pods_before:
+                return Unfinished(self.owner, f"pod {pod.name} is failing its liveness probe")
         if self.operator and (reason := self.why_operator_is_unfinished()):
             return Unfinished(self.owner, reason)
         return None

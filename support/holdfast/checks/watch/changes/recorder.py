@@ -6,7 +6,7 @@ It polls because holdfast's roles have no `watch` permission. The longer a list 
 from __future__ import annotations
 
 import threading
-from collections import deque
+from collections import defaultdict, deque
 from collections.abc import Callable, Collection, Mapping
 from contextlib import suppress
 from dataclasses import dataclass
@@ -217,11 +217,18 @@ class ChangeRecorder:
     def _poll_namespace(self, namespace: str, began: float) -> int:
         # Pods come first, so that the lists after them include the owner of every new pod.
         pod_bodies = self._list("pods", namespace)
-        pods = {pod["metadata"]["uid"]: pod_state(pod, self._cluster.now()) for pod in pod_bodies}
         seen_at = self._clock.now()
+        warnings = self._warnings(namespace)
+        warnings_by_uid = defaultdict(list)
+        for event in warnings:
+            warnings_by_uid[event["involvedObject"].get("uid")].append(event)
+        pods = {}
+        for pod in pod_bodies:
+            uid = pod["metadata"]["uid"]
+            pods[uid] = pod_state(pod, self._cluster.now(), warnings_by_uid[uid])
         workloads = {
             Owner("Job", job["metadata"]["name"]): workload_state("Job", job)
-            for job in [*self._newly_failed_jobs(namespace), *one_off_pods_as_jobs(pod_bodies)]
+            for job in [*self._newly_failed_jobs(namespace, warnings), *one_off_pods_as_jobs(pod_bodies)]
         }
         for kind in ("Job", "Deployment", "StatefulSet", "DaemonSet"):
             bodies = self._daemon_sets(namespace) if kind == "DaemonSet" else self._list(f"{kind.lower()}s", namespace)
@@ -240,12 +247,15 @@ class ChangeRecorder:
                     self._failed_jobs.append(str(change))
         return len(pods) + len(workloads)
 
-    def _newly_failed_jobs(self, namespace: str) -> list[Json]:
-        """Return the Jobs whose events show a failure since the first poll, even if they were deleted at once."""
+    def _warnings(self, namespace: str) -> list[Json]:
+        """Return a namespace's warning events, or none if the account may not read them."""
         try:
-            events = self._cluster.list("events", namespace, fields="involvedObject.kind=Job,type=Warning")
+            return self._cluster.list("events", namespace, fields="type=Warning")
         except Forbidden:
             return []
+
+    def _newly_failed_jobs(self, namespace: str, events: list[Json]) -> list[Json]:
+        """Return the Jobs whose events show a failure since the first poll, even if they were deleted at once."""
         jobs = {job["metadata"]["uid"]: job for job in failed_jobs_in(events)}
         failed_before = self._failed_before.setdefault(namespace, set(jobs))
         return [job for uid, job in jobs.items() if uid not in failed_before]

@@ -21,7 +21,7 @@ _NAMED_BY_CRON_JOB = re.compile(r"(?P<cron_job>.*)-[23]\d{7}")  # ends with the 
 def failed_jobs_in(events: Iterable[Json]) -> Iterator[Json]:
     """Yield a failed Job for each event that reports one. Under `ttlSecondsAfterFinished: 0`, nothing else is left."""
     for event in events:
-        if event.get("reason") in _FAILURES:
+        if event["involvedObject"].get("kind") == "Job" and event.get("reason") in _FAILURES:
             job = _job(event["involvedObject"], "Failed", event["reason"])
             if scheduled := _NAMED_BY_CRON_JOB.fullmatch(job["metadata"]["name"]):
                 job["metadata"]["ownerReferences"] = [{"kind": "CronJob", "name": scheduled["cron_job"]}]

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime
 from typing import NamedTuple
@@ -11,8 +11,16 @@ from typing import NamedTuple
 from holdfast.base.english import counted
 from holdfast.checks.watch.changes.stand_in_jobs import is_one_off
 from holdfast.kube.kinds import Json
-from holdfast.kube.workloads import crash_looping, desired_pod_count, is_finished, is_ready, why_not_started
+from holdfast.kube.workloads import (
+    crash_looping,
+    desired_pod_count,
+    is_finished,
+    is_ready,
+    last_timestamp,
+    why_not_started,
+)
 
+_EVENT_DELAY_S = 2  # its timestamp is in whole seconds, and the kubelet sends it in the background
 _JOB_SCHEDULERS = ("CronJob", "ScaledJob")
 _REVISION_LABELS = ("controller-revision-hash", "rollouts-pod-template-hash")
 _STARTED_BY_HAND = "cronjob.kubernetes.io/instantiate"  # set by `kubectl create job --from=cronjob/...`
@@ -43,6 +51,7 @@ class PodState:
     is_crash_looping: bool
     why_not_started: str
     revision: tuple[str, ...] = ()  # equal in pods of the same version, as far as their images and labels show
+    is_failing_liveness: bool = False  # its latest liveness probe has failed, so the kubelet may soon restart it
 
     @property
     def should_be_ready(self) -> bool:
@@ -85,8 +94,8 @@ class NodeState:
     kubelet_version: str
 
 
-def pod_state(pod: Json, now: datetime) -> PodState:
-    """Return the state of a pod. `now` is the API server's time."""
+def pod_state(pod: Json, now: datetime, events: Sequence[Json] = ()) -> PodState:
+    """Return the state of a pod. `now` is the API server's time, and `events` are the pod's own."""
     status, labels = pod.get("status", {}), pod["metadata"].get("labels", {})
     containers = [*status.get("initContainerStatuses", []), *status.get("containerStatuses", [])]
     return PodState(
@@ -101,7 +110,17 @@ def pod_state(pod: Json, now: datetime) -> PodState:
         is_crash_looping=any(now < container.stable_at for container in crash_looping(status)),
         why_not_started=why_not_started(status),
         revision=(*_images(pod["spec"]).values(), *(labels.get(label, "") for label in _REVISION_LABELS)),
+        is_failing_liveness=any(_is_latest_liveness_result(event, pod, now) for event in events),
     )
+
+
+def _is_latest_liveness_result(event: Json, pod: Json, now: datetime) -> bool:
+    """Return whether an event reports a failed liveness probe, and the next one cannot have been reported yet."""
+    if not event.get("message", "").startswith("Liveness probe failed"):
+        return False
+    probes = [container.get("livenessProbe") or {} for container in pod["spec"]["containers"]]
+    interval_s: int = max(probe.get("periodSeconds", 10) + probe.get("timeoutSeconds", 1) for probe in probes)
+    return (now - datetime.fromisoformat(last_timestamp(event))).total_seconds() <= interval_s + _EVENT_DELAY_S
 
 
 def workload_state(kind: str, body: Json) -> WorkloadState:
