@@ -25,7 +25,7 @@ from holdfast.kube.workloads import failed_probes
 from holdfast.observer.install import NotInstalled
 from holdfast.observer.observer import ObserverError
 from holdfast.profiles.stores import DATABASE
-from holdfast.report.stored_secrets import log_masker
+from holdfast.report.stored_secrets import OutputMasker, log_masker
 from holdfast.scenario.guards.safety import MEMBER_QUERY_TIMEOUT_S
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.services import endpoints_without_listener
@@ -108,7 +108,11 @@ def known_causes(system: Installation) -> list[str]:
 def logged_errors(system: Installation) -> list[str]:
     """Return the last error in each workload's recent logs, masked. Return none if Secrets cannot be read."""
     last_errors = {}
-    masker_for = functools.cache(functools.partial(log_masker, system.cluster))
+
+    @functools.cache
+    def masker_for(namespace: str) -> OutputMasker:
+        return log_masker(system.cluster, namespace, system.cluster.list("pods", namespace))
+
     for name, entry in system.profile.entries.items():
         with contextlib.suppress(ApiError):
             for pod in system.parts.ready_pods(name):

@@ -54,7 +54,7 @@ def collect_diagnostics(
     events, nodes = _collect_events(cluster, namespace, since_s), _collect_nodes(cluster)
     pods, error_attachment = _list_pods(cluster, namespace, selectors)
     try:
-        masker = log_masker(cluster, namespace)
+        masker = log_masker(cluster, namespace, pods)
     except ApiError as error:
         reason = f"The logs may contain Secrets, which could not be read in order to mask them: {error}"
         pod_table = error_attachment or _pod_table(pods, lambda _: "")

@@ -29,6 +29,7 @@ _CONTROL_CHARS = re.compile(r"[\x00-\x08\x0b\x0c\x0e-\x1f\x7f\ufffe\uffff]")  # 
 SHORTEST_SECRET = 5
 # A line of a longer secret (a key file) is masked on its own from this length: enough to be unlike any other line.
 SHORTEST_LINE = 16
+_PHP_ARGUMENT_CHARS = 15  # a stack trace shows this much of each string argument
 _CONTEXT_CHARS = 120  # on each side of a match, to recognise a quotation
 _COLOUR_CODE = re.compile(r"\x1b\[[0-9;]*m")
 _NAME_KEYS = ("namespace", "profile", "subject", "who")  # their values name a part of the platform
@@ -149,6 +150,8 @@ def encoded_forms(secret: str) -> set[str]:
     forms |= {in_json, json.dumps(secret, ensure_ascii=False)[1:-1], json.dumps(in_json)[1:-1]}
     forms |= {repr(secret)[1:-1], secret.replace("'", "'\\''"), secret.replace("'", "''")}
     forms |= {line.strip() for line in secret.splitlines() if len(line.strip()) >= SHORTEST_LINE}
+    if len(secret) > _PHP_ARGUMENT_CHARS:
+        forms.add(f"{secret[:_PHP_ARGUMENT_CHARS]}...")
     forms |= base64_forms(secret.encode("utf-8", "surrogateescape"))
     return {form for form in forms if len(form) >= SHORTEST_SECRET}
 

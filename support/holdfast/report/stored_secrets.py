@@ -11,7 +11,7 @@ import re
 from collections.abc import Callable, Iterable, Iterator, Mapping
 
 from holdfast.base.public_text import PUBLIC_TEXT, is_ordinary_word
-from holdfast.kube import Cluster
+from holdfast.kube import Cluster, Json
 from holdfast.report.redaction import REDACTOR, Redactor, is_credential_name, redact
 
 COLOUR_CODE = re.compile(r"\x1b\[[0-9;]*[A-Za-z]")
@@ -130,6 +130,17 @@ class OutputMasker:
         return text if masked == plain else masked
 
 
-def log_masker(cluster: Cluster, namespace: str) -> OutputMasker:
-    """Return a masker for the logs of a namespace's pods. If this raises ApiError, those logs must not be shown."""
-    return OutputMasker(read_secrets(cluster, [namespace]).values())
+def log_masker(cluster: Cluster, namespace: str, pods: Iterable[Json]) -> OutputMasker:
+    """Return a masker for the logs of these pods. If this raises ApiError, those logs must not be shown."""
+    return OutputMasker([*read_secrets(cluster, [namespace]).values(), *_credentials_in_specs(pods)])
+
+
+def _credentials_in_specs(pods: Iterable[Json]) -> Iterator[str]:
+    """Yield the passwords and tokens that pods have as plain environment variables."""
+    for pod in pods:
+        for container in pod["spec"].get("containers", []):
+            for variable in container.get("env") or []:
+                value = variable.get("value") or ""
+                yield from secrets_in_text(value, is_credential_name)
+                if is_credential_name(variable["name"]) and value not in HARMLESS_VALUES:
+                    yield value

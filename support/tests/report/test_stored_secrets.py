@@ -61,6 +61,15 @@ def test_an_error_is_quoted_from_a_log_only_masked(stored: object, expected: lis
     assert diagnosis.logged_errors(system) == expected
 
 
+def test_a_password_in_a_pod_spec_is_masked_in_its_log_even_if_php_has_cut_it() -> None:
+    variables = [{"name": "SMTP_PASSWORD", "value": "kestrel-over-the-hill"}, {"name": "MODE", "value": "production"}]
+    masker = stored_secrets.log_masker(
+        FakeCluster(secrets=[]), "shop", [{"spec": {"containers": [{"env": variables}]}}]
+    )
+    line = "production login kestrel-over-the-hill in send('kestrel-over-th...')"
+    assert masker.mask(line) == f"production login {MASK} in send('{MASK}')"
+
+
 def test_only_credentials_are_masked_in_all_output(monkeypatch: pytest.MonkeyPatch) -> None:
     redactor = Redactor()
     monkeypatch.setattr(stored_secrets, "REDACTOR", redactor)
