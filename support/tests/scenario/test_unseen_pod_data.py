@@ -175,6 +175,20 @@ def test_what_a_framework_generates_is_no_data(monkeypatch, folder):
     assert not refusal(running(monkeypatch, f"changed {folder}/\nend of scan", volume=None))
 
 
+@pytest.mark.parametrize(
+    ("arguments", "folder", "is_refused"),
+    [
+        (["--root=/tmp"], "/tmp", True),
+        (["--data-dir", "/etc/books"], "/etc/books/covers", True),
+        (["--data-dir", "/etc/books"], "/etc/books/cache", False),
+        (["--worker-tmp-dir=/tmp"], "/tmp", False),
+    ],
+)
+def test_a_scratch_folder_counts_if_a_setting_puts_the_data_there(monkeypatch, arguments, folder, is_refused):
+    api = running(monkeypatch, f"changed {folder}/\nend of scan", volume=None, args=arguments)
+    assert bool(refusal(api)) is is_refused
+
+
 def test_new_files_on_any_ephemeral_volume_are_protected_and_no_customer_is_named(monkeypatch):
     api = running(monkeypatch, "changed /wiki/data/pages/maria/\nend of scan", "/wiki")
     assert "files under /wiki/data/pages were written after start-up, and are on an emptyDir" in refusal(api)

@@ -255,7 +255,8 @@ class PodDataAssessor:
         A search of the running pods takes precedence over the files that the settings name. A pod whose search does not
         finish is added to `timed_out_pods`.
         """
-        configured_files = read_settings(application.spec, container, self.read_data).database_files()
+        settings = read_settings(application.spec, container, self.read_data)
+        configured_files, configured_folders = settings.database_files(), settings.data_folders()
         if not configured_files and container not in application.containers_to_search:
             return {}
         # The likely places get a command of their own, so that a timeout in the long search does not hide them.
@@ -274,8 +275,14 @@ class PodDataAssessor:
                 holds_data = scanned.get(path, False)  # an unchanged file comes back with the image
             else:
                 holds_data = path in scanned
-            mount = mount_containing({"spec": application.spec}, container["name"], path)
-            is_rebuilt = is_scratch_folder(path, mount) if path.endswith("/") else _REBUILT_FILE.search(f"/{path}")
+            if not path.endswith("/"):
+                is_rebuilt = bool(_REBUILT_FILE.search(f"/{path}"))
+            elif folder := next(filter(path.startswith, configured_folders), ""):
+                is_rebuilt = is_scratch_folder(path.replace(folder, "/", 1), None)
+            else:
+                is_rebuilt = is_scratch_folder(
+                    path, mount_containing({"spec": application.spec}, container["name"], path)
+                )
             if holds_data and not is_rebuilt:
                 files[path] = storage
         return files

@@ -19,6 +19,11 @@ DATABASE_SUFFIXES = ("db", "db3", "sqlite", "sqlite3", "duckdb", "bolt", "boltdb
 _WORD = re.compile(r"""[^\s"'`,;()\[\]<>]+""")
 _FILE_URL = re.compile(r"(?:sqlite3?(?:\+\w+)?|duckdb|h2:file):(?P<path>[\w./-]+)")
 _FILE_PATH = re.compile(rf"(?:^|=|file:)(?P<path>[\w./-]+\.(?:{'|'.join(DATABASE_SUFFIXES)}))(?:$|\?)")
+_DATA_SETTING = re.compile(
+    r"(?:--root|(?<![a-z])(?:data|storage|uploads?|media)(?:[_-]?(?:dir|directory|folder|path|root))?)"
+    r"[= \n](/[\w./-]+)",
+    re.IGNORECASE,
+)
 _READ_ONLY = re.compile(r"mode=(ro|memory)\b|immutable=(1|true)")
 _HINTS = read_shipped(Path(__file__).with_name("hints.yaml"))
 _STORE_NAMES = _HINTS["products"]
@@ -57,6 +62,10 @@ class ContainerSettings:
             if path and not _READ_ONLY.search(word):
                 paths.append(posixpath.normpath(posixpath.join(self.working_directory, path)))
         return list(dict.fromkeys(paths))
+
+    def data_folders(self) -> list[str]:
+        """Return the folders that a setting names for data, such as `--root=/tmp` or `DATA_DIR=/etc/app`."""
+        return [f"{path.rstrip('/')}/" for path in _DATA_SETTING.findall(self.text)]
 
     def names_store(self, hosts: Iterable[str]) -> bool:
         """Return whether the settings point to a database server, a broker, a bucket, or one of these hosts."""
