@@ -19,7 +19,7 @@ from holdfast.kube.balancers import bypass_phrase, describe_balancer, describe_b
 from holdfast.kube.routes import Route, load_balancer_address
 from holdfast.profiles.workload import Autoscaler
 
-_URL_COMMENT = "add `contains` with some text from the page; otherwise even an empty page passes"
+_URL_COMMENT = "add `contains` with some text from the page; otherwise an error page with status 200 may pass"
 _PAGE_COMMENT = "only this path is routed here; if it is not a page, use a page below it, or set `status`"
 _BYPASS_NOTE = "requests from inside the cluster {}; set `from_outside` in the profile to test the public route too"
 

@@ -14,6 +14,7 @@ from holdfast.observer.agent.reading import text_contains
 from holdfast.profiles.website import Web
 
 _MAX_REDIRECTS = 5
+_END_OF_PAGE = "</html>"
 _REDIRECT_STATUSES = (301, 302, 303, 307, 308)
 NOT_PUBLIC_STATUSES = (401, 403, 404)  # discover cannot know which paths are pages
 BROWSER_HEADERS = {"Accept": "text/html, */*"}  # some websites vary their response by the Accept header
@@ -49,6 +50,14 @@ def open_page(client: PageClient, site: Web) -> HttpResponse:
         response = client.send("GET", path, headers=BROWSER_HEADERS)
         response = replace(response, seconds=response.seconds + waited)
     return response
+
+
+def expected_text(healthy: HttpResponse, site: Web) -> str:
+    """Return the text that later responses must have. Without `contains`, an HTML page must at least stay complete.
+
+    PHP, for example, answers a fatal error with status 200 and a page that breaks off.
+    """
+    return site.contains or (_END_OF_PAGE if _END_OF_PAGE in healthy.text else "")
 
 
 def page_problem(response: HttpResponse, site: Web) -> str:

@@ -11,7 +11,7 @@ from holdfast.base.errors import Unknown
 from holdfast.checks.web import outside
 from holdfast.checks.web.ingress import explain_unknown_host, paths_of_other_backends
 from holdfast.checks.web.observer_blocked import require_observer_not_blocked
-from holdfast.checks.web.pages import BROWSER_HEADERS, open_page, page_problem
+from holdfast.checks.web.pages import BROWSER_HEADERS, expected_text, open_page, page_problem
 from holdfast.checks.web.site import SiteInstallation
 from holdfast.journeys import repeated
 from holdfast.journeys.customer import describe_website
@@ -65,7 +65,7 @@ def _page_probe(system: SiteInstallation, name: str, rate: float, base: str = ""
         details = "; ".join([*explain_unknown_host(system, [page]), problem])
         raise Unknown(f"the website does not serve before any fault is injected: {details}")
     url, headers = (base or system.website.base) + page.path, {"Host": site.host, **BROWSER_HEADERS}
-    return HttpProbe(name, rate, [url], headers, expect_status=[site.status], expect_words=site.contains)
+    return HttpProbe(name, rate, [url], headers, expect_status=[site.status], expect_words=expected_text(page, site))
 
 
 def filler_probe(system: SiteInstallation) -> Spec | None:

@@ -148,6 +148,8 @@ def _json_fits(body: bytes) -> bool:
 
 def body_contains(reply: EncodedResponse, phrase: str) -> bool:
     """Return whether the body contains the phrase, ignoring HTML tags, escapes and differences in white space."""
+    if phrase.isascii() and phrase.encode() in reply.body:  # saves decoding a long page
+        return True
     body, decoder = reply.body, codecs.getincrementaldecoder(charset_of(reply))("replace")
     chunks = (decoder.decode(body[start : start + _CHUNK_SIZE]) for start in range(0, len(body), _CHUNK_SIZE))
     return not phrase or (not reply.coding and _search_chunks(chunks, phrase))

@@ -14,6 +14,7 @@ from holdfast.base.limits import Limits
 from holdfast.base.settings import settings_from
 from holdfast.checks import nodes
 from holdfast.checks.web import generic_system, ingress_nodes
+from holdfast.checks.web.pages import expected_text
 from holdfast.checks.web.visitors import page_problem
 from holdfast.checks.workloads import hung_pod, replacement, rollout
 from holdfast.clusters.existing import ExistingProvider
@@ -245,6 +246,15 @@ def test_a_missing_home_page_is_a_failure_only_if_the_profile_describes_it(
     assert "was answered 404" in ingress_nodes.request_at_every_address(world.installation).late_or_failed(2)[0]
     with raises_explained(Unknown, observation="/ was answered 404", remedy="`page`"):
         ingress_nodes.request_at_every_address(drafted.installation)
+
+
+@pytest.mark.parametrize(
+    ("contains", "text", "expected"),
+    [("Notes", "<html>Notes</html>", "Notes"), ("", "<html>Notes</html>\n", "</html>"), ("", "{}", "")],
+)
+def test_without_contains_a_page_must_stay_complete(world: World, contains: str, text: str, expected: str) -> None:
+    site = world.installation.profile.site.model_copy(update={"contains": contains})
+    assert expected_text(fake(text=text), site) == expected
 
 
 def test_an_error_page_is_no_page(world: World) -> None:
