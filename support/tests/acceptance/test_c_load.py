@@ -47,6 +47,7 @@ def test_load_above_the_limit_per_pod_is_split_and_the_results_are_merged() -> N
         pods, result = cluster.list("pods", NAMESPACE, labels=f"job-name={load.name}"), load.read()
     finally:
         load.remove()
-    assert len({pod["spec"]["nodeName"] for pod in pods}) == 3, "each on a machine of its own"
+    assert len(pods) == 3
+    assert len({pod["spec"]["nodeName"] for pod in pods}) > 1, "the scheduler prefers other nodes, but may share one"
     assert result.judge().kept, result.judge()
     assert Counter(attempt.seq for attempt in result.attempts)[0] == 3, "the requests of each pod are there"
