@@ -149,7 +149,7 @@ def test_a_website_that_takes_uploads_needs_a_place_for_them(monkeypatch):
         "/app/uploads",
         "/data/packages",
         "/wiki",
-        "/root/.notes",
+        "/home/app/.notes",
         "/app/static/uploads",
         "/etc/links/data",
         "/work/data",
