@@ -40,7 +40,6 @@ from holdfast.verdicts import recovery_budget
 from holdfast.verdicts.downtime import Moment
 from holdfast.verdicts.verdict import Measurement, measure
 
-_UNREACHABLE = "node.kubernetes.io/unreachable"
 _MAX_POD_MOVES = 4  # pods that are replaced until one is scheduled on the node
 # A verdict needs this many requests through each ingress node before the fault: five seconds at ten per second.
 _MIN_INGRESS_REQUESTS = 50
@@ -284,12 +283,19 @@ def cut_power(world: World) -> LostNode:
     if with_leader and not system.is_website:
         raise Unknown(f"{unsuitable}: it runs the primary, {leader}")
     budget = recovery_budget.rescheduling_budget(
-        control_plane.not_ready_after(system.cluster), control_plane.evicted_after(system.cluster)
+        control_plane.not_ready_after(system.cluster),
+        control_plane.evicted_after(system.cluster, _movable_pods_on(system, node.name)),
     )
     incident = LostNode(world, traffic, leader, node, ingress_nodes=list(addresses))
     incident.causes = ["the primary of the database was on the lost node"] if with_leader else []
     fault = node_loss_fault(world, node.name, NODE_BACK_S, NodeFailure.POWER_OFF)
     return incident.strike(fault, budget, affected_by_loss_of(system, node.name))
+
+
+def _movable_pods_on(system: Installation, node: str) -> list[Json]:
+    """Return the profile's pods on a node that no volume binds to it."""
+    pods = chain.from_iterable(system.parts.pod_objects(name) for name in system.profile.entries)
+    return [pod for pod in pods if pod["spec"].get("nodeName") == node and not claims_of(pod)]
 
 
 @dataclass(frozen=True, slots=True)
@@ -353,13 +359,12 @@ def _read_rescheduling(incident: LostNode) -> Rescheduling:
 def _describe_unevicted_pod(body: Json) -> str:
     """Return the pod's name and, if it has such a toleration, how long it tolerates an unreachable node."""
     name = body["metadata"]["name"]
-    for toleration in body["spec"].get("tolerations", []):
-        key, effect = toleration.get("key") or _UNREACHABLE, toleration.get("effect") or "NoExecute"  # none means all
-        if (key, effect) == (_UNREACHABLE, "NoExecute"):
-            seconds = toleration.get("tolerationSeconds")
-            duration = "for ever" if seconds is None else f"for {seconds} s"
-            return f"{name} tolerates an unreachable node {duration}"
-    return str(name)
+    toleration = control_plane.unreachable_toleration(body)
+    if toleration is None:
+        return str(name)
+    seconds = toleration.get("tolerationSeconds")
+    duration = "for ever" if seconds is None else f"for {seconds} s"
+    return f"{name} tolerates an unreachable node {duration}"
 
 
 def are_rescheduled() -> ComplaintMatcher[Rescheduling]:

@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Callable, Sequence
+from collections.abc import Callable
 from dataclasses import replace
 from types import SimpleNamespace
-from typing import Any, cast
+from typing import Any
 
 import pytest
 
@@ -18,7 +18,6 @@ from holdfast.checks.autoscaler import autoscaler, latency, load_peak, manual_sc
 from holdfast.checks.autoscaler.autoscaler import PodMetrics
 from holdfast.checks.autoscaler.samples import ScalingSample
 from holdfast.checks.autoscaler.scaling import ScalingSettings
-from holdfast.kube import control_plane
 from holdfast.observer.load import LoadPlan, LoadResult, parse_load_log
 from holdfast.report.charts import FAIL, OK, ChartPoint, ChartSeries
 from holdfast.report.growth_chart import GrowthChart, ReplicaPoint, growth_chart
@@ -325,25 +324,6 @@ def test_time_budgets_follow_the_live_settings() -> None:
     half = replace(SETTINGS, scale_down_policies=[{"type": "Percent", "value": 50, "periodSeconds": 60}])
     assert half.steps(10, 3) == 2  # 10, 5, 3: whole instances only
     assert replace(SETTINGS, disabled=True).scale_down_blockers()
-
-
-@pytest.mark.parametrize(("text", "seconds"), [("16s", 16), ("1m30s", 90), ("500ms", 0.5)])
-def test_control_plane_durations_are_parsed(text: str, seconds: float) -> None:
-    assert control_plane.parse_go_duration(text) == seconds
-
-
-def test_control_plane_settings_are_read_with_kubernetes_defaults() -> None:
-    words = ["kube-controller-manager", "--node-monitor-grace-period=16s"]
-    pods = [{"spec": {"containers": [{"command": words}]}}]
-
-    class Seen:
-        def list(self, kind: str, namespace: str, labels: str) -> Sequence[Any]:
-            return pods if "controller" in labels else []
-
-    cluster = cast(Any, Seen())
-    assert control_plane.not_ready_after(cluster) == 16
-    assert control_plane.evicted_after(cluster) == 300
-    assert control_plane.metrics_resolution(cluster, 15) == 15
 
 
 def attempt(at: float, *, good: bool = True, by: str = "", late: float = 0.0) -> Attempt:

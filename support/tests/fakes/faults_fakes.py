@@ -75,6 +75,9 @@ class FakeCluster:
         changes = {verb: partial(call, verb) for verb in ("create", "patch", "delete", "evict")}
         return SimpleNamespace(get=self.get, allowed=self.allowed, **changes)
 
+    def version(self) -> str:
+        return "v1.36.3"
+
     def now(self) -> datetime:
         """Return the API server's current time."""
         return datetime.now(UTC)
