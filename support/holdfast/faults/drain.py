@@ -16,6 +16,7 @@ from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
 from holdfast.faults.intents import Remedy
 from holdfast.faults.node_agent.fault import JobSettings
 from holdfast.faults.node_agent.job import ArmedJob
+from holdfast.faults.node_agent.placement import uncordon_placement
 from holdfast.faults.node_agent.program.uncordon import cordon_patch, uncordon_patch
 from holdfast.faults.opt_ins import why_not_allowed
 from holdfast.faults.proof import FaultFailed, wait_for_evidence
@@ -186,19 +187,17 @@ class NodeDrained:
             with raise_only_denials(), ignoring_deferral():
                 dry.evict(name, namespace)
 
-    def job(self) -> Json:
+    def job(self, cluster: Cluster) -> Json:
         """Return the manifest of the Job that uncordons the node if the run does not."""
-        return self._job.body(*self._job_parameters())
+        return self._job.body(*self._job_parameters(cluster))
 
-    def _job_parameters(self) -> tuple[Json, Json, Json]:
+    def _job_parameters(self, cluster: Cluster) -> tuple[Json, Json, Json]:
         """Return the uncordon Job's program arguments, pod spec fields and container security context."""
-        other_nodes = {"matchFields": [{"key": "metadata.name", "operator": "NotIn", "values": [self.machine]}]}
-        preferred = {"preferredDuringSchedulingIgnoredDuringExecution": [{"weight": 100, "preference": other_nodes}]}
         pod = {
             "serviceAccountName": _SERVICE_ACCOUNT,
             "securityContext": self.settings.source.security_context(),
             "nodeSelector": {"kubernetes.io/os": "linux"},
-            "affinity": {"nodeAffinity": preferred},
+            **uncordon_placement(cluster, self.machine, self._job.image),
         }
         return {"node": self.machine, "seconds": self.seconds}, pod, RESTRICTED
 
@@ -209,7 +208,7 @@ class NodeDrained:
             for body in uncordon_account_manifests():
                 apply_owned(cluster, body)
         try:
-            self._job.start(cluster, *self._job_parameters())
+            self._job.start(cluster, *self._job_parameters(cluster))
         except BaseException as error:
             with contextlib.suppress(ApiError):  # a Job that cannot be deleted times out by itself
                 self._job.remove(cluster)

@@ -7,7 +7,7 @@ from holdfast.observer.install import NAMESPACE
 from holdfast.observer.instances import SharedWorkload
 
 # Taints of a cordoned or unhealthy node. Every pod tolerates some for a while, and a DaemonSet's pod all of them.
-_TRANSIENT_TAINT_PREFIX = "node.kubernetes.io/"
+TRANSIENT_TAINT_PREFIX = "node.kubernetes.io/"
 
 
 def extend(janitor: SharedWorkload, namespace: str) -> bool:
@@ -24,15 +24,16 @@ def extend(janitor: SharedWorkload, namespace: str) -> bool:
     for pod in cluster.list("pods", namespace):
         tolerated_keys = {toleration.get("key") for toleration in pod["spec"].get("tolerations") or []}
         for taint in taints.get(pod["spec"].get("nodeName"), []):
-            if taint["key"] not in tolerated_keys or taint["key"].startswith(_TRANSIENT_TAINT_PREFIX):
+            if taint["key"] not in tolerated_keys or taint["key"].startswith(TRANSIENT_TAINT_PREFIX):
                 continue
-            if _toleration_for(taint) not in after:
-                after.append(_toleration_for(taint))
+            if toleration_for(taint) not in after:
+                after.append(toleration_for(taint))
     if after != before:
         cluster.patch(janitor.kind, janitor.name, {"spec": {"template": {"spec": {"tolerations": after}}}}, NAMESPACE)
     return bool(after != before)
 
 
-def _toleration_for(taint: Json) -> Json:
+def toleration_for(taint: Json) -> Json:
+    """Return the toleration for exactly this taint."""
     value = {"operator": "Equal", "value": taint["value"]} if taint.get("value") else {"operator": "Exists"}
     return {"key": taint["key"], **value, "effect": taint["effect"]}

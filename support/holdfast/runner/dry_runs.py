@@ -128,7 +128,7 @@ class DryRuns:
             fault = drain.NodeDrained(agent.JobSettings(_RUN_ID, self.source), node, self._namespace, [pod], 1.0)
             with skip_if_denied("a drain"):
                 fault.rehearse(self._dry)
-            self._dry_run_job("the Job that uncordons the node", fault.job())
+            self._dry_run_job("the Job that uncordons the node", fault.job(self._live))
 
         self._run_once(dry_run, "drain", self._namespace, pod)
 

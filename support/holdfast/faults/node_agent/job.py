@@ -28,7 +28,7 @@ from holdfast.profiles.observer import OWN_IMAGE, ObserverSection
 
 _CODE_DIRECTORY = "/opt/agent"
 _JOB_LABEL = "holdfast.dev/job"
-_START_TIMEOUT_S = 60.0  # the observer has already pulled the image on every node
+_START_TIMEOUT_S = 60.0  # the Job runs beside an observer, which has already pulled the image
 _COMMAND_TIMEOUT_S = 20.0
 _REVERT_ALLOWANCE_S = 3600  # how long a Job keeps trying to end its fault while the API server is down
 
@@ -36,7 +36,8 @@ _REVERT_ALLOWANCE_S = 3600  # how long a Job keeps trying to end its fault while
 def agent_pod_settings(node: str) -> tuple[Json, Json]:
     """Return the pod spec fields and the container security context for a privileged agent on this node."""
     pod = {"hostPID": True, "automountServiceAccountToken": False, "terminationGracePeriodSeconds": 10}
-    return pod | {"nodeName": node}, {"privileged": True, "runAsUser": 0, "runAsNonRoot": False}
+    placement = {"nodeName": node, "tolerations": [{"operator": "Exists"}]}
+    return pod | placement, {"privileged": True, "runAsUser": 0, "runAsNonRoot": False}
 
 
 @dataclass(slots=True)
@@ -51,6 +52,10 @@ class ArmedJob:
 
     def __post_init__(self) -> None:
         self.name = f"holdfast-{self.module}-{secrets.token_hex(4)}"
+
+    @property
+    def image(self) -> str:
+        return self.source.image or OWN_IMAGE
 
     @property
     def remedy(self) -> ByJob:
@@ -114,7 +119,7 @@ class ArmedJob:
         labels = {"app.kubernetes.io/managed-by": "holdfast", "holdfast.dev/role": "fault", RUN: self.run}
         container = {
             "name": self.module,
-            "image": self.source.image or OWN_IMAGE,
+            "image": self.image,
             "imagePullPolicy": "IfNotPresent",
             "command": [*self._command, json.dumps({**plan, "name": self.name})],
             "workingDir": _CODE_DIRECTORY,
@@ -129,7 +134,6 @@ class ArmedJob:
         spec = {
             "restartPolicy": "OnFailure",
             "enableServiceLinks": False,
-            "tolerations": [{"operator": "Exists"}],
             "containers": [container],
             "volumes": [{"name": "code", "downwardAPI": {"items": items}}, {"name": "home", "emptyDir": {}}],
         }
