@@ -17,14 +17,17 @@ import sys
 import threading
 import time
 from collections.abc import Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from datetime import datetime
 from itertools import pairwise
 from pathlib import Path
 from typing import Any
 
+import yaml
+
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.waiting import Deadline
+from holdfast.kube import oidc
 from holdfast.kube.kinds import Json
 from holdfast.kube.kubeconfig import KubeContext
 
@@ -43,12 +46,13 @@ _SUCCESSORS = {  # of the auth providers that kubectl has removed
 
 @dataclass(frozen=True, slots=True)
 class Credential:
-    """The credential of one request; empty if the context uses its kubeconfig's certificate or password, or nothing."""
+    """The credential of one request; empty if the context uses its kubeconfig's certificate, or nothing."""
 
     token: str = field(default="", repr=False)
     certificate: str = ""  # PEM, from an exec plugin
     key: str = field(default="", repr=False)
     expires_at: float = math.inf  # Unix time
+    login: str = field(default="", repr=False)  # "user:password", for basic authentication
 
 
 class CredentialProvider:
@@ -80,14 +84,15 @@ class CredentialProvider:
     def credential(self, refused: Credential | None = None) -> Credential:
         """Return the credential for the next request, or raise Refusal. `refused` is one that was just rejected."""
         user = self._kube_context.user
+        if self._kube_context.cluster["server"].startswith("http:") and not self._kube_context.is_on_this_host:
+            return Credential()  # like kubectl, send no secret over the network unencrypted
         if user.get("tokenFile") or user.get("token"):
             return self._bearer_credential(self._newest_token(user.get("tokenFile")))
         if user.get("username"):
-            return Credential()
-        if user.get("exec"):
+            return Credential(login=f"{user['username']}:{user.get('password') or ''}")
+        has_certificate = user.get("client-certificate") or user.get("client-certificate-data")
+        if user.get("auth-provider") or (user.get("exec") and not has_certificate):
             return self._plugin_credential(refused)
-        if user.get("auth-provider"):
-            return self._bearer_credential(_auth_provider_token(user["auth-provider"], self._kube_context.context))
         return Credential()
 
     def _bearer_credential(self, token: str) -> Credential:
@@ -149,8 +154,12 @@ class CredentialProvider:
         self._plugin_result = result
 
     def _try_plugin(self) -> Credential | Refusal:
-        """Run the exec plugin, and return its credential or the error."""
+        """Run the exec plugin or the auth provider, and return its credential or the error."""
         try:
+            if provider := self._kube_context.user.get("auth-provider"):
+                _require_oidc(str(provider.get("name")), self._kube_context.context)
+                token = oidc.current_token(self._kube_context, self._timeout)
+                return replace(self._bearer_credential(token), expires_at=oidc.expiry_of(token))
             return run_exec_plugin(self._kube_context, self._announce_after, self._timeout)
         except Refusal as refusal:
             return refusal
@@ -166,7 +175,7 @@ def run_exec_plugin(kube_context: KubeContext, announce_after: float, within: fl
     name, context = _command_without_options(argv), f'the context "{kube_context.context}"'
     waiting_message = f"waiting for `{name}` to sign in to {context}"
     try:
-        process = _run_plugin_process(argv, _plugin_environment(kube_context), waiting_message, announce_after, within)
+        process = _run_plugin_process(argv, kube_context, waiting_message, announce_after, within)
     except OSError as error:
         problem = (
             "is not installed" if isinstance(error, FileNotFoundError) else f"cannot be started ({error.strerror})"
@@ -183,28 +192,33 @@ def run_exec_plugin(kube_context: KubeContext, announce_after: float, within: fl
         message = f"`{name}` could not sign in to {context}: {last.rstrip('.')}."
         raise Refusal(message, "Sign in again or choose another context.", ExitCode.MISSING_RIGHT)
     try:
-        return _parse_exec_credential(json.loads(process.stdout)["status"])
-    except (ValueError, KeyError, TypeError, AttributeError) as error:
+        return _parse_exec_credential(_parse_plugin_output(process.stdout)["status"])
+    except (yaml.YAMLError, ValueError, KeyError, TypeError, AttributeError) as error:
         message = f"`{name}` did not return valid credentials for {context}."
         raise Refusal(message, "Run it by hand to see its output.", ExitCode.MISSING_RIGHT) from error
 
 
 def _run_plugin_process(
-    argv: Sequence[str], environment: dict[str, str], waiting_message: str, announce_after: float, within: float
+    argv: Sequence[str], kube_context: KubeContext, waiting_message: str, announce_after: float, within: float
 ) -> subprocess.CompletedProcess[bytes]:
     """Run an exec plugin's process. While it is running, forward its stderr, because it may prompt the user."""
-    stdin = None if _is_interactive() else subprocess.DEVNULL
+    environment = _plugin_environment(kube_context)
+    stdin = None if _is_interactive(kube_context.user["exec"]) else subprocess.DEVNULL
     pipe = subprocess.PIPE
     forwarded_bytes = 0
     announced = False
     deadline, announce_at = Deadline(within), Deadline(announce_after)
     with subprocess.Popen(argv, stdin=stdin, stdout=pipe, stderr=pipe, env=environment) as process:
         while True:
+            exit_code = process.poll()
             try:
                 out, err = process.communicate(timeout=deadline.left(at_most=_STDERR_POLL_S))
                 return subprocess.CompletedProcess(argv, process.returncode, out, err)
             except subprocess.TimeoutExpired as timeout_error:
                 stderr_so_far = timeout_error.stderr or b""
+                # A program that the plugin has started, such as a browser, may keep the pipes open.
+                if exit_code is not None:
+                    return subprocess.CompletedProcess(argv, exit_code, timeout_error.stdout or b"", stderr_so_far)
                 write_to_real_stderr(stderr_so_far[forwarded_bytes:].decode(errors="replace"))
                 forwarded_bytes = len(stderr_so_far)
                 if deadline.over:
@@ -221,7 +235,7 @@ def _run_plugin_process(
 def _plugin_environment(kube_context: KubeContext) -> dict[str, str]:
     """Return the environment variables for a context's exec plugin, including KUBERNETES_EXEC_INFO."""
     plugin = kube_context.user["exec"]
-    spec: Json = {"interactive": _is_interactive()}
+    spec: Json = {"interactive": _is_interactive(plugin)}
     if plugin.get("provideClusterInfo"):
         cluster = {key: value for key, value in kube_context.cluster.items() if key != "extensions"}
         if authority := cluster.pop("certificate-authority", None):
@@ -231,12 +245,14 @@ def _plugin_environment(kube_context: KubeContext) -> dict[str, str]:
                 cluster["config"] = extension["extension"]
         spec["cluster"] = cluster
     exec_info = {"apiVersion": plugin.get("apiVersion"), "kind": "ExecCredential", "spec": spec}
-    plugin_variables = {str(variable["name"]): str(variable["value"]) for variable in plugin.get("env") or []}
+    plugin_variables = {str(variable["name"]): str(variable.get("value") or "") for variable in plugin.get("env") or []}
     return {**os.environ, **plugin_variables, "KUBERNETES_EXEC_INFO": json.dumps(exec_info)}
 
 
-def _is_interactive() -> bool:
-    """Return whether this is a terminal's foreground process, the only kind in which a plugin can prompt the user."""
+def _is_interactive(plugin: Json) -> bool:
+    """Return whether a plugin may prompt the user, which is possible only in a terminal's foreground process."""
+    if plugin.get("interactiveMode") == "Never":
+        return False
     try:
         return os.tcgetpgrp(0) == os.getpgrp()
     except OSError:  # standard input is no terminal
@@ -260,6 +276,14 @@ def _command_without_options(argv: Sequence[str]) -> str:
     return " ".join(parts)
 
 
+def _parse_plugin_output(output: bytes) -> Any:
+    """Parse JSON, or else YAML, which kubectl accepts too."""
+    try:
+        return json.loads(output)
+    except ValueError:
+        return yaml.load(output, yaml.BaseLoader)  # noqa: S506 - this loader makes only text, lists and dicts
+
+
 def _parse_exec_credential(status: Any) -> Credential:
     """Return the credential in an ExecCredential's `status`. Raises ValueError if it has none."""
     token = status.get("token")
@@ -271,11 +295,10 @@ def _parse_exec_credential(status: Any) -> Credential:
     return Credential(token or "", certificate, key, expires_at)
 
 
-def _auth_provider_token(provider: Json, context: str) -> str:
-    """Return the token of an OIDC auth provider. Raises Refusal for the providers that kubectl has removed."""
-    name = str(provider.get("name"))
+def _require_oidc(name: str, context: str) -> None:
+    """Raise Refusal for the auth providers that kubectl has removed, which are all but `oidc`."""
     if name == "oidc":
-        return str((provider.get("config") or {}).get("id-token") or "")
+        return
     successor, remedy = _SUCCESSORS.get(name, ("an exec plugin", "Get a new kubeconfig from your provider."))
     message = f'The context "{context}" uses the auth provider "{name}", which Kubernetes has replaced by {successor}.'
     raise Refusal(message, remedy, ExitCode.MISSING_RIGHT)

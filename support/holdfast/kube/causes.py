@@ -9,27 +9,46 @@ from typing import TypeVar
 from urllib.parse import urlsplit
 
 import urllib3
-from socks import ProxyError as SocksError
 
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.kube.errors import ApiError, Forbidden
+from holdfast.kube.kubeconfig import KubeContext
+from holdfast.kube.proxies import KUBECONFIG_KEY, proxy_for
 
 E = TypeVar("E", bound=BaseException)
 
 START_CLUSTER_REMEDY = "Run `holdfast up` to start a cluster here, or point HOLDFAST_KUBECONFIG at a running one."
+IMPERSONATION_DENIED = "cannot impersonate"  # in the API server's message
 # OpenSSL's verify codes.
 _NAME_MISMATCH_CODES = {62, 64}  # the certificate is valid, but not for this host name or address
 _VALIDITY_PERIOD_CODES = {9, 10}  # not yet valid, expired
 _CHECK_NETWORK = "Check the connection (network, VPN, firewall), or choose another context."
 
 
-def explain_connection_error(error: Exception, server: str, context: str, remedy: str) -> Refusal:
+def explain_connection_error(error: Exception, kube_context: KubeContext, remedy: str) -> Refusal:
     """Return a user-facing error that explains why connecting to the API server failed, and what to do.
 
     `remedy` is the advice to give if the credentials were rejected.
     """
+    server, context = kube_context.cluster["server"].rstrip("/"), kube_context.context
+    proxy = proxy_for(kube_context)
     if isinstance(error, ApiError) and error.status:
-        return _explain_error_status(error, server, context, remedy)
+        refusal = _explain_error_status(error, server, context, remedy)
+        if refusal.exit_code != ExitCode.NO_PLATFORM:
+            return refusal
+        message, advice = refusal.sentence, refusal.remedy
+    else:
+        message, advice = _explain_network_error(error, server, context, through_proxy=bool(proxy))
+    if proxy and proxy.source == KUBECONFIG_KEY:
+        advice += f" The proxy is {proxy.url}, from proxy-url in the kubeconfig, to which NO_PROXY does not apply."
+    elif proxy:
+        host = urlsplit(server).hostname
+        advice += f" The proxy is {proxy.url}, from {proxy.source}. To connect directly, add {host} to NO_PROXY."
+    return Refusal(message, advice, ExitCode.NO_PLATFORM)
+
+
+def _explain_network_error(error: Exception, server: str, context: str, *, through_proxy: bool) -> tuple[str, str]:
+    """Return the message and the remedy for a call that got no HTTP response."""
     chain = list(exception_chain(error))
 
     def find_cause(*kinds: type[E]) -> E | None:
@@ -38,11 +57,12 @@ def explain_connection_error(error: Exception, server: str, context: str, remedy
 
     reason = str(chain[-1]).strip() or type(chain[-1]).__name__
     host, context_note = urlsplit(server).hostname, f'(context "{context}")'
-    if find_cause(urllib3.exceptions.ProxyError, SocksError):
-        message = f"The cluster at {server} cannot be reached through the proxy {context_note}: {reason}."
-        advice = "Start the proxy, or correct proxy-url in the kubeconfig or HTTPS_PROXY."
-    elif certificate_error := find_cause(ssl.SSLCertVerificationError):
+    certificate_error = find_cause(ssl.SSLCertVerificationError)
+    if certificate_error and not find_cause(urllib3.exceptions.ProxyError):  # otherwise, it is the proxy's certificate
         message, advice = _explain_certificate_error(certificate_error, server, context_note)
+    elif through_proxy:
+        message = f"The cluster at {server} cannot be reached through the proxy {context_note}: {reason}."
+        advice = "Check that the proxy is running, accepts your login, and can reach the cluster."
     elif find_cause(socket.gaierror):
         message = f"The host name {host} cannot be resolved {context_note}."
         advice = "Check the network (VPN, DNS), or correct the server in the kubeconfig."
@@ -52,7 +72,7 @@ def explain_connection_error(error: Exception, server: str, context: str, remedy
         message, advice = f"The cluster at {server} did not respond in time {context_note}.", _CHECK_NETWORK
     else:
         message, advice = f"The cluster at {server} cannot be reached {context_note}: {reason}.", _CHECK_NETWORK
-    return Refusal(message, advice, ExitCode.NO_PLATFORM)
+    return message, advice
 
 
 def _explain_error_status(error: ApiError, server: str, context: str, remedy: str) -> Refusal:
@@ -60,6 +80,9 @@ def _explain_error_status(error: ApiError, server: str, context: str, remedy: st
     if error.status == 401:
         message = f'The cluster at {server} does not accept the credentials of the context "{context}".'
         return Refusal(message, remedy, ExitCode.MISSING_RIGHT)
+    if IMPERSONATION_DENIED in error.message:
+        message = f'The cluster at {server} denies the impersonation in the context "{context}": {error.message}.'
+        return Refusal(message, "Correct `as` in the kubeconfig, or choose another context.", ExitCode.MISSING_RIGHT)
     if isinstance(error, Forbidden):
         message = f'The context "{context}" has no credentials for the cluster at {server}.'
         return Refusal(message, remedy, ExitCode.MISSING_RIGHT)

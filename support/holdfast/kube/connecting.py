@@ -8,10 +8,9 @@ import threading
 from collections.abc import Sequence
 from pathlib import Path
 
-from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.waiting import Deadline
 from holdfast.kube.authentication import CredentialProvider, write_to_real_stderr
-from holdfast.kube.causes import explain_connection_error
+from holdfast.kube.causes import IMPERSONATION_DENIED, explain_connection_error
 from holdfast.kube.errors import ApiError, Forbidden
 from holdfast.kube.kinds import kind_of
 from holdfast.kube.kubeconfig import KubeContext, read
@@ -20,7 +19,6 @@ from holdfast.kube.transport import ApiTransport
 _ACCOUNT = "/var/run/secrets/kubernetes.io/serviceaccount"
 _ANNOUNCE_AFTER_S = 2.0  # a slower API server is named on stderr, to explain the wait
 _MAX_LATENCY_S = 5.0  # a first call that took longer was delayed by more than network latency
-_IMPERSONATION = ("as", "as-groups", "as-uid", "as-user-extra")
 
 
 def open_transport(kubeconfig: Path | Sequence[Path], context: str | None, within: float) -> tuple[ApiTransport, str]:
@@ -30,7 +28,6 @@ def open_transport(kubeconfig: Path | Sequence[Path], context: str | None, withi
     Refusal if the kubeconfig or context is missing, the server is unreachable, or it rejects the credentials.
     """
     kube_context = _load_context(kubeconfig, context)
-    _reject_impersonation(kube_context)
     credentials = CredentialProvider(kube_context)
     transport = ApiTransport(kube_context, credentials)
     outcome: list[Exception | None] = []
@@ -46,7 +43,7 @@ def open_transport(kubeconfig: Path | Sequence[Path], context: str | None, withi
     if error is None:
         transport.travel_s = min(within - deadline.left(), _MAX_LATENCY_S)
         return transport, kube_context.context
-    raise explain_connection_error(error, transport.server, kube_context.context, credentials.remedy) from error
+    raise explain_connection_error(error, kube_context, credentials.remedy) from error
 
 
 def _load_context(kubeconfig: Path | Sequence[Path], context: str | None) -> KubeContext:
@@ -54,20 +51,6 @@ def _load_context(kubeconfig: Path | Sequence[Path], context: str | None) -> Kub
     if not kubeconfig:
         return _in_cluster_context()
     return read([kubeconfig] if isinstance(kubeconfig, Path) else kubeconfig).resolve_context(context or "")
-
-
-def _reject_impersonation(kube_context: KubeContext) -> None:
-    """Raise Refusal if the context uses impersonation.
-
-    holdfast sends no impersonation headers, so it would act with more permissions than the context intends.
-    """
-    if keys := [f"`{key}`" for key in _IMPERSONATION if kube_context.user.get(key)]:
-        raise Refusal(
-            f'The context "{kube_context.context}" impersonates somebody ({", ".join(keys)}), '
-            "which holdfast cannot do.",
-            "Choose a context with that account's own credentials, such as a token from `kubectl create token`.",
-            ExitCode.WRONG_CONTEXT,
-        )
 
 
 def _in_cluster_context() -> KubeContext:
@@ -94,7 +77,9 @@ def _check_credentials(transport: ApiTransport, within: float) -> Exception | No
     try:
         json.loads(transport.send("POST", path, {}, review, "application/json", within))
     except Forbidden as error:
-        return error if "system:anonymous" in error.message else None  # authenticated, but denied
+        if "system:anonymous" in error.message or IMPERSONATION_DENIED in error.message:
+            return error
+        return None  # authenticated, but denied
     except ValueError as error:
         return ApiError(200, "not a Kubernetes response", str(error))
     except Exception as error:  # the waiting thread reports it to the user

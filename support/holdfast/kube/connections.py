@@ -9,21 +9,21 @@ from __future__ import annotations
 import base64
 import contextlib
 import inspect
-import ipaddress
 import json
 import os
 import re
 import socket
 import ssl
+import sys
 import tempfile
 import threading
 import warnings
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any, cast
-from urllib.parse import unquote, urlsplit
-from urllib.request import getproxies
+from urllib.parse import quote
 
+import certifi
 import urllib3
 from kubernetes import config as kubernetes_config
 from kubernetes.client import ApiException, Configuration
@@ -34,8 +34,9 @@ from holdfast.base.errors import ExitCode, Refusal
 from holdfast.kube.authentication import Credential
 from holdfast.kube.kinds import Json
 from holdfast.kube.kubeconfig import KubeContext
+from holdfast.kube.proxies import KUBECONFIG_KEY, Proxy, proxy_for
 
-_LOOPBACK = "localhost,127.0.0.0/8,::1"
+_HEADER_NAME_CHARACTERS = "!#$&'*+^`|"  # besides those that `quote` always keeps
 _MAX_CONNECTIONS = 64  # kept open at most; urllib3 warns of each one beyond it
 _LOADERS: Any = kubernetes_config  # the package has no types here
 _CERTIFICATE_KEYS = ("certificate-authority", "client-certificate", "client-key")
@@ -49,15 +50,20 @@ class ApiClient:
     """The `kubernetes` package's REST client, and the headers that every request carries, such as the token."""
 
     rest: Any
-    headers: dict[str, str] = field(repr=False)
+    headers: urllib3.HTTPHeaderDict = field(repr=False)
 
     @property
     def pools(self) -> urllib3.PoolManager:
         """The urllib3 connection pools that this client uses."""
         return cast("urllib3.PoolManager", self.rest.pool_manager)
 
-    def request(self, method: str, url: str, headers: Json, body: Any, within: float) -> urllib3.BaseHTTPResponse:
+    def request(
+        self, method: str, url: str, headers: urllib3.HTTPHeaderDict, body: Any, within: float
+    ) -> urllib3.BaseHTTPResponse:
         """Send a request with a JSON body, and return the unread response, whatever its status."""
+        texts, headers = headers, urllib3.HTTPHeaderDict()
+        for name, value in texts.items():  # the API server reads UTF-8, and http.client writes Latin-1
+            headers.add(name, value.encode().decode("latin-1"))
         if not _REST_CLIENT_HONOURS_TIMEOUTS:
             payload = None if body is None or method in ("GET", "HEAD") else json.dumps(body)
             timeout = urllib3.Timeout(total=within)
@@ -116,30 +122,52 @@ def open_socket(client: ApiClient, url: str, within: float) -> socket.socket:
 def _create_client(kube_context: KubeContext, credential: Credential) -> ApiClient:
     """Create an HTTP client for a context with this credential. Raises Refusal if its settings are invalid."""
     configuration: Any = Configuration()
+    proxy = proxy_for(kube_context)
     try:
         with tempfile.TemporaryDirectory() as folder:
             kubeconfig = _single_context_kubeconfig(kube_context, credential, Path(folder))
             _LOADERS.load_kube_config_from_dict(kubeconfig, client_configuration=configuration, persist_config=False)
-            proxy_url = _proxy_url(kube_context)
-            tls = _tls_context(configuration, proxy_url)
+            tls = _tls_context(configuration, proxy)
             if configuration.cert_file:  # an empty password: OpenSSL would ask for one at the terminal
                 tls.load_cert_chain(configuration.cert_file, configuration.key_file, password="")
             configuration.proxy = None  # only our pools use it
             rest: Any = RESTClientObject(configuration)
-            rest.pool_manager = _pool_manager(configuration, tls, proxy_url)
+            rest.pool_manager = _pool_manager(configuration, tls, proxy)
+            headers = _headers(kube_context.user, credential)
     except _CONFIG_ERRORS as error:
         reason = re.sub(r"//\S*@", "//", str(error).splitlines()[0]) if str(error) else type(error).__name__
         message = f'The context "{kube_context.context}" has settings that cannot be used ({reason}).'
-        raise Refusal(message, "Correct it in the kubeconfig or choose another one.", ExitCode.NO_PLATFORM) from error
-    headers = {"User-Agent": "holdfast"}  # for the cluster's audit log
-    # Older versions of the package store the header under the second name.
-    if authorization := configuration.api_key.get("BearerToken") or configuration.api_key.get("authorization"):
-        headers["Authorization"] = authorization
+        remedy = "Correct it in the kubeconfig or choose another one."
+        if proxy and proxy.source != KUBECONFIG_KEY:
+            remedy += f" The proxy {proxy.url} comes from {proxy.source}: correct that, or add the server to NO_PROXY."
+        raise Refusal(message, remedy, ExitCode.NO_PLATFORM) from error
     return ApiClient(rest, headers)
 
 
-def _pool_manager(configuration: Any, tls: ssl.SSLContext, proxy_url: str | None) -> urllib3.PoolManager:
-    """Create the connection pools. As in kubectl, a proxy resolves the server's name, and its URL may hold a login."""
+def _headers(user: Json, credential: Credential) -> urllib3.HTTPHeaderDict:
+    """Return the headers that say who is calling, and whom the context impersonates."""
+    headers = urllib3.HTTPHeaderDict({"User-Agent": "holdfast"})  # for the cluster's audit log
+    if credential.token:
+        headers["Authorization"] = f"Bearer {credential.token}"
+    elif credential.login:
+        headers["Authorization"] = _basic_authorization(credential.login)
+    impersonation = {"User": user.get("as"), "Uid": user.get("as-uid"), "Group": user.get("as-groups")}
+    for key, values in dict(user.get("as-user-extra") or {}).items():
+        impersonation[f"Extra-{quote(key, safe=_HEADER_NAME_CHARACTERS)}"] = values
+    for name, values in impersonation.items():
+        for value in [values] if isinstance(values, str) and values else values or []:
+            if not str(value).isprintable():
+                raise ValueError("a name to impersonate has a control character")
+            headers.add(f"Impersonate-{name}", str(value))
+    return headers
+
+
+def _basic_authorization(login: str) -> str:
+    return f"Basic {base64.b64encode(login.encode()).decode()}"
+
+
+def _pool_manager(configuration: Any, tls: ssl.SSLContext, proxy: Proxy | None) -> urllib3.PoolManager:
+    """Create the connection pools. As in kubectl, a proxy resolves the server's name, and shares its TLS context."""
     options: dict[str, Any] = {
         "retries": False,  # urllib3 would try three times and multiply every time limit
         "maxsize": _MAX_CONNECTIONS,
@@ -148,30 +176,33 @@ def _pool_manager(configuration: Any, tls: ssl.SSLContext, proxy_url: str | None
     }
     if configuration.tls_server_name:
         options["server_hostname"] = configuration.tls_server_name
-    if not proxy_url:
+    if not proxy:
         return urllib3.PoolManager(**options)
-    proxy = urllib3.util.parse_url(proxy_url)
-    if str(proxy.scheme).startswith("socks"):
-        return SOCKSProxyManager(proxy_url.replace("socks5://", "socks5h://"), **options)
-    if proxy.scheme == "https":
-        options["proxy_ssl_context"] = _tls_context(configuration, proxy_url)
-    if proxy.auth:
-        options["proxy_headers"] = urllib3.make_headers(proxy_basic_auth=unquote(proxy.auth))
-    return urllib3.ProxyManager(proxy_url, **options)
+    if proxy.url.startswith("socks"):
+        username, password = proxy.login or (None, None)
+        return SOCKSProxyManager(proxy.url.replace("socks5://", "socks5h://"), username, password, **options)
+    if proxy.url.startswith("https"):
+        options["proxy_ssl_context"] = tls
+    if proxy.login:
+        options["proxy_headers"] = {"Proxy-Authorization": _basic_authorization(":".join(proxy.login))}
+    return urllib3.ProxyManager(proxy.url, **options)
 
 
-def _tls_context(configuration: Any, proxy_url: str | None) -> ssl.SSLContext:
+def _tls_context(configuration: Any, proxy: Proxy | None) -> ssl.SSLContext:
     """Return a TLS context that trusts the same certificates as kubectl."""
     tls = urllib3.util.create_urllib3_context(
         cert_reqs=ssl.CERT_REQUIRED if configuration.verify_ssl else ssl.CERT_NONE
     )
     tls.verify_flags &= ~ssl.VERIFY_X509_STRICT  # Python 3.13's default; older CAs of EKS and GKE fail it
+    tls.verify_flags |= ssl.VERIFY_X509_PARTIAL_CHAIN  # the kubeconfig's CA need not be a root
     if not configuration.verify_ssl:  # the kubeconfig asks for it, and urllib3 would warn at every call
         warnings.filterwarnings("ignore", category=urllib3.exceptions.InsecureRequestWarning)
     elif configuration.ssl_ca_cert:
         tls.load_verify_locations(configuration.ssl_ca_cert)
-    elif configuration.host.startswith("https") or (proxy_url or "").startswith("https"):
+    elif configuration.host.startswith("https") or (proxy and proxy.url.startswith("https")):
         tls.load_default_certs()
+        if not tls.get_ca_certs() and sys.platform == "darwin":  # Python does not read the keychain
+            tls.load_verify_locations(certifi.where())
     return tls
 
 
@@ -186,16 +217,12 @@ def _certificate_mtimes(kube_context: KubeContext) -> list[int]:
 
 
 def _single_context_kubeconfig(kube_context: KubeContext, credential: Credential, folder: Path) -> Json:
-    """Return a kubeconfig with only this context, using `credential` instead of its plugin, provider or token file."""
+    """Return a kubeconfig with only this context, whose user has nothing but the client certificate."""
     name = kube_context.context
     user = {key: value for key, value in kube_context.user.items() if key.startswith("client-")}
     if credential.certificate:
         pair = {"client-certificate-data": credential.certificate, "client-key-data": credential.key}
         user = {key: base64.b64encode(value.encode()).decode() for key, value in pair.items()}
-    if credential.token:
-        user["token"] = credential.token
-    elif kube_context.user.get("username"):
-        user |= {"username": kube_context.user["username"], "password": kube_context.user.get("password") or ""}
     return {
         "current-context": name,
         "contexts": [{"name": name, "context": {"cluster": name, "user": name}}],
@@ -210,7 +237,7 @@ def _with_certificate_files(settings: Json, folder: Path) -> Json:
     The `kubernetes` package would write them itself, but keep the files until Python exits, so a killed run would leave
     a private key behind. Its files cannot be deleted earlier: a team's own calls of that package reuse them.
     """
-    settings = dict(settings)
+    settings = {key: value for key, value in settings.items() if value}
     for key in _CERTIFICATE_KEYS:
         if data := settings.pop(f"{key}-data", None):
             file = folder / key
@@ -218,32 +245,3 @@ def _with_certificate_files(settings: Json, folder: Path) -> Json:
             file.write_bytes(base64.b64decode(data))
             settings[key] = str(file)
     return settings
-
-
-def _proxy_url(kube_context: KubeContext) -> str | None:
-    """Return the URL of the proxy that kubectl would use for this context, or None for a direct connection.
-
-    The cluster's `proxy-url` always applies. A proxy from the environment does not apply to a server that is on this
-    host or listed in NO_PROXY. kubectl ignores ALL_PROXY.
-    """
-    if configured_proxy := kube_context.cluster.get("proxy-url"):
-        return str(configured_proxy)
-    server = kube_context.cluster["server"]
-    proxies = getproxies()
-    for entry in f"{proxies.get('no', '')},{_LOOPBACK}".split(","):
-        if _matches_no_proxy(server, entry.strip().lower()):
-            return None
-    return proxies.get(urlsplit(server).scheme)
-
-
-def _matches_no_proxy(server: str, entry: str) -> bool:
-    """Check a server's URL against one entry of NO_PROXY: `*`, an IP network, or a domain with an optional port."""
-    if not entry:
-        return False
-    if entry == "*":
-        return True
-    url = urlsplit(server.lower())
-    with contextlib.suppress(ValueError):  # either of them is a name
-        return ipaddress.ip_address(url.hostname or "") in ipaddress.ip_network(entry, strict=False)
-    suffix = f".{entry.lstrip('.')}"
-    return f".{url.hostname}".endswith(suffix) or f".{url.netloc}".endswith(suffix)

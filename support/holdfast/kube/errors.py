@@ -61,7 +61,7 @@ def refusal_for(error: ApiError) -> Refusal:
     """Return the error that ends a command after a failed API call. Only 401 and 403 are a matter of permissions."""
     cause = " ".join(str(error).split()).rstrip(".")
     if isinstance(error, NotKubernetes):
-        remedy = "Check the proxy or gateway in front of it, and HTTPS_PROXY."
+        remedy = "Check the proxy or gateway in front of it, HTTPS_PROXY and NO_PROXY."
         return Refusal(f"The Kubernetes API server was not reached: {cause}.", remedy, ExitCode.NO_PLATFORM)
     if error.status in (401, 403):
         remedy = "Use an account with that permission; `holdfast rights` prints a role that has it."

@@ -6,10 +6,12 @@ an empty file, and read an all-digit name as a number. It is also too slow to im
 
 from __future__ import annotations
 
+import ipaddress
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
+from urllib.parse import unquote, urlsplit
 
 from holdfast.base import yaml_files
 from holdfast.base.errors import ExitCode, Refusal
@@ -28,6 +30,16 @@ class KubeContext:
     context: str
     cluster: Json  # as under `clusters[].cluster`
     user: Json  # as under `users[].user`; {} for a context without one
+    files: Sequence[Path] = ()  # the kubeconfig files that it was read from
+
+    @property
+    def is_on_this_host(self) -> bool:
+        """Whether the server's address is `localhost` or a loopback address."""
+        host = urlsplit(self.cluster["server"]).hostname or ""
+        try:
+            return ipaddress.ip_address(host).is_loopback
+        except ValueError:
+            return host == "localhost"
 
 
 @dataclass(frozen=True, slots=True)
@@ -58,7 +70,13 @@ class Kubeconfig:
         if not cluster or not cluster.get("server"):
             message = f'The context "{context}" in {self} has no server address.'
             raise Refusal(message, f'Define the cluster "{entry.get("cluster")}" there.', ExitCode.NO_PLATFORM)
-        return KubeContext(context, cluster, self.users.get(str(entry.get("user")), {}))
+        try:
+            server, login = _parse_server(str(cluster["server"]))
+        except ValueError as error:
+            message = f'The context "{context}" in {self} has a server address that is not a valid URL.'
+            raise Refusal(message, "Write it as https://HOST:PORT.", ExitCode.NO_PLATFORM) from error
+        user = self.users.get(str(entry.get("user")), {})
+        return KubeContext(context, cluster | {"server": server}, login | user, self.files)
 
     def __str__(self) -> str:
         return ", ".join(map(str, self.files))
@@ -83,6 +101,18 @@ def read(files: Sequence[Path]) -> Kubeconfig:
                 settings = _with_booleans(entry.get(section.removesuffix("s")) or {})
                 by_name.setdefault(str(entry["name"]), _with_absolute_paths(settings, file.parent))
     return Kubeconfig(files, current, sections["contexts"], sections["clusters"], sections["users"])
+
+
+def _parse_server(text: str) -> tuple[str, Json]:
+    """Return the URL to which API paths are appended, and the user settings for a login in it. Raises ValueError.
+
+    As in kubectl, a server without a scheme is reached by HTTP.
+    """
+    url = urlsplit(text if "://" in text else f"http://{text}")
+    if url.scheme not in ("http", "https") or not url.hostname or url.port == 0:
+        raise ValueError("no HTTP server")
+    login = {"username": unquote(url.username), "password": unquote(url.password or "")} if url.username else {}
+    return f"{url.scheme}://{url.netloc.rpartition('@')[2]}{url.path}", login
 
 
 def _parse_file(file: Path) -> Json | None:

@@ -33,8 +33,9 @@ class Stream:
         self.received: dict[int, bytearray] = defaultdict(bytearray)  # by channel
         self._socket = cast(Any, websocket.WebSocket())  # only partly typed
         address = f"ws{url.removeprefix('http')}"  # http becomes ws, https becomes wss
+        lines = [f"{name}: {value}" for name, value in headers.items()]  # a name may come several times
         # A redirect would take the credential to another host, without the context's TLS and proxy settings.
-        self._socket.connect(address, socket=sock, header=dict(headers), subprotocols=[*protocols], redirect_limit=0)
+        self._socket.connect(address, socket=sock, header=lines, subprotocols=[*protocols], redirect_limit=0)
         status = self._socket.getstatus()
         if status != HTTPStatus.SWITCHING_PROTOCOLS:  # older versions of websocket-client treat a redirect as success
             self.close()

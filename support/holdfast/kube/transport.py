@@ -183,7 +183,9 @@ class ApiTransport:
             self._date = parsedate_to_datetime(response.headers["Date"]), time.monotonic()
         return response, _read_body(response, deadline)
 
-    def _url_and_headers(self, client: ApiClient, path: str, query: Query, headers: Json) -> tuple[str, dict[str, str]]:
+    def _url_and_headers(
+        self, client: ApiClient, path: str, query: Query, headers: Json
+    ) -> tuple[str, urllib3.HTTPHeaderDict]:
         """Return a request's full URL, and its headers including authorisation."""
         parameters = []
         for name, value in query:
@@ -192,7 +194,7 @@ class ApiTransport:
         url = self.server + path
         if parameters:
             url += "?" + "&".join(parameters)
-        return url, headers | client.headers
+        return url, client.headers | headers
 
     def _credential(self, refused: Credential | None = None) -> Credential:
         """Return the current credential, renewing `refused` if possible. Raises ApiError (401) if there is none."""

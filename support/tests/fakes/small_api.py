@@ -15,6 +15,7 @@ from datetime import UTC, datetime, timedelta
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from typing import Any
+from urllib.parse import urlsplit
 
 import yaml
 from cryptography import x509
@@ -39,6 +40,8 @@ class SmallApi:
         self.url = f"{scheme}://127.0.0.1:{self.port}"
         self.accepts = {"Bearer good"}
         self.seen: list[str] = []  # the Authorization header of each request
+        self.headers: list[Any] = []  # all headers of each request
+        self.documents: dict[str, Json] = {}  # the responses to GET, by path
         self.called: list[str | None] = []  # the server name (SNI) of each TLS handshake
         self.body: Json = {}  # the response to an ordinary GET
         self.lists: dict[str, list[Json]] = {}  # the items of a kind, such as "secrets"
@@ -118,6 +121,8 @@ class _Handler(BaseHTTPRequestHandler):
         if self._welcome():
             if self.path.partition("?")[0].endswith("/exec"):
                 self._run_command()
+            elif "/portforward?" in self.path:
+                self._forward()
             elif self.path.endswith("/drip"):
                 self._drip()
             else:
@@ -125,6 +130,8 @@ class _Handler(BaseHTTPRequestHandler):
 
     def _object(self) -> Json:
         """Return the one object that this server has. In holdfast's namespace it carries holdfast's label."""
+        if document := self.server.api.documents.get(urlsplit(self.path).path):  # type: ignore[attr-defined]
+            return document
         body: Json = self.server.api.body  # type: ignore[attr-defined]
         if items := self.server.api.lists.get(self.path.partition("?")[0].rpartition("/")[2]):  # type: ignore[attr-defined]
             return {"items": items}
@@ -149,6 +156,7 @@ class _Handler(BaseHTTPRequestHandler):
         api: SmallApi = self.server.api  # type: ignore[attr-defined]
         authorization = self.headers.get("Authorization", "")
         api.seen.append(authorization)
+        api.headers.append(self.headers)
         if api.handler_overrides:
             api.handler_overrides.pop(0)(self)
             return False
@@ -162,6 +170,7 @@ class _Handler(BaseHTTPRequestHandler):
     def _answer(self, status: int, body: Json) -> None:
         data = json.dumps(body).encode()
         self.send_response(status)
+        self.send_header("Content-Type", "application/json")
         self.send_header("Content-Length", str(len(data)))
         self.end_headers()
         self.wfile.write(data)
@@ -181,6 +190,13 @@ class _Handler(BaseHTTPRequestHandler):
         with contextlib.suppress(OSError):  # the caller has hung up
             self._tell(self.server.api.command)  # type: ignore[attr-defined]
 
+    def _forward(self) -> None:
+        """Respond to the request in a port-forward with 204."""
+        self._upgrade()
+        with contextlib.suppress(OSError):  # the caller has hung up
+            self._tell([(0, b"\x50\x00HTTP/1.1 204 No Content\r\nContent-Length: 0\r\n\r\n"), FOREVER])
+            self.rfile.read()
+
     def _upgrade(self) -> None:
         key = self.headers["Sec-WebSocket-Key"] + "258EAFA5-E914-47DA-95CA-C5AB0DC85B11"  # as RFC 6455 says
         self.send_response(101)
@@ -199,4 +215,4 @@ class _Handler(BaseHTTPRequestHandler):
             data = bytes([frame[0]]) + frame[1]
             self.wfile.write(bytes([0x82, len(data)]) + data)  # one binary frame of less than 126 bytes
             self.wfile.flush()
-        self.wfile.write(b"\x88\x00")  # the end
+        self.wfile.write(b"\x88\x02\x03\xe8")  # a normal end

@@ -35,7 +35,15 @@ class Api(_Handler):
     def setup(self) -> None:
         super().setup()
         self.server.api = fake(
-            seen=[], handler_overrides=[], accepts={"Bearer good"}, ahead=0.0, body={}, lists={}, command=[SUCCESS]
+            seen=[],
+            headers=[],
+            documents={},
+            handler_overrides=[],
+            accepts={"Bearer good"},
+            ahead=0.0,
+            body={},
+            lists={},
+            command=[SUCCESS],
         )
 
 

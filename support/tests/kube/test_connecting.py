@@ -5,12 +5,9 @@ from __future__ import annotations
 import base64
 import os
 import socket
-import socketserver
 import ssl
 import tempfile
-import threading
 from collections.abc import Iterator
-from contextlib import contextmanager
 from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any
@@ -27,9 +24,7 @@ from kubernetes.config import load_kube_config
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.kube import Cluster, Unreachable
 from holdfast.kube.causes import START_CLUSTER_REMEDY
-from holdfast.kube.connections import _proxy_url
-from holdfast.kube.kubeconfig import KubeContext
-from support.tests.fakes.small_api import SUCCESS, SmallApi, make_certificate, small_api
+from support.tests.fakes.small_api import SmallApi, make_certificate, small_api
 
 GOOD = {"token": "good"}
 NAMED = {"tls-server-name": "localhost"}
@@ -52,106 +47,9 @@ def refusal(kubeconfig: Path, within: float = 4.0) -> Refusal:
     return raised.value
 
 
-@pytest.mark.parametrize(
-    "narrowing",
-    [{"as": "viewer"}, {"as-groups": ["viewers"]}, {"as-uid": "7"}, {"as-user-extra": {"scopes": ["view"]}}],
-)
-@pytest.mark.filterwarnings("ignore::urllib3.exceptions.InsecureRequestWarning")
-def test_a_context_that_impersonates_is_refused_before_any_call(api: SmallApi, tmp_path: Path, narrowing: Any) -> None:
-    (key,) = narrowing
-    trust = {"insecure-skip-tls-verify": True}
-    error = refusal(api.write_kubeconfig(tmp_path, GOOD | narrowing, **trust))
-    assert (f"impersonates somebody (`{key}`)" in str(error), error.exit_code) == (True, ExitCode.WRONG_CONTEXT)
-    assert not api.seen
-    Cluster.connect(api.write_kubeconfig(tmp_path, GOOD | {key: type(narrowing[key])()}, **trust), None, 60)
-    assert api.seen
-
-
 def free_port() -> int:
     with socket.create_server(("127.0.0.1", 0)) as line:
         return int(line.getsockname()[1])
-
-
-class Proxy(socketserver.BaseRequestHandler):
-    """An HTTP proxy or a SOCKS 5 proxy, as the caller begins; it alone knows the name "far.example"."""
-
-    def handle(self) -> None:
-        begin = self.request.recv(4096)
-        if begin[0] == 5:
-            self.request.sendall(b"\x05\x00")  # no password
-            asked = self.request.recv(4096)
-            name, port = asked[5 : 5 + asked[4]], int.from_bytes(asked[-2:])
-            self.request.sendall(b"\x05\x00\x00\x01" + bytes(6))
-        else:
-            assert b"Proxy-Authorization: Basic YW5uOng=" in begin.replace(b"proxy-a", b"Proxy-A")
-            name, _, rest = begin.split()[1].partition(b":")
-            port = int(rest)
-            self.request.sendall(b"HTTP/1.1 200 OK\r\n\r\n")
-        assert name == b"far.example"
-        with socket.create_connection(("127.0.0.1", port)) as far:
-            back = threading.Thread(target=pump, args=(far, self.request), daemon=True)
-            back.start()
-            pump(self.request, far)
-
-
-def pump(source: socket.socket, target: socket.socket) -> None:
-    try:
-        while data := source.recv(4096):
-            target.sendall(data)
-        target.shutdown(socket.SHUT_WR)
-    except OSError:
-        pass  # the other direction has ended
-
-
-@contextmanager
-def proxy(certificate: Path | None = None) -> Iterator[str]:
-    with socketserver.ThreadingTCPServer(("127.0.0.1", 0), Proxy) as server:
-        if certificate:
-            tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-            tls.load_cert_chain(certificate)
-            server.socket = tls.wrap_socket(server.socket, server_side=True)
-        server.daemon_threads = True
-        threading.Thread(target=server.serve_forever, args=(0.05,), daemon=True).start()
-        yield f"localhost:{server.server_address[1]}"
-        server.shutdown()
-
-
-@pytest.mark.parametrize("scheme", ["http://ann:x@", "https://ann:x@", "socks5://"])
-def test_every_kind_of_call_works_through_a_proxy(
-    api: SmallApi, certificate: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, scheme: str
-) -> None:
-    monkeypatch.setenv("NO_PROXY", "far.example")  # said of other proxies than the cluster's own
-    api.command = [(1, b"through"), SUCCESS]
-    with proxy(certificate if scheme.startswith("https") else None) as address:
-        api.url = f"https://far.example:{api.port}"
-        trust = {"certificate-authority": str(certificate), "tls-server-name": "localhost"}
-        cluster = Cluster.connect(
-            api.write_kubeconfig(tmp_path, GOOD, **trust, **{"proxy-url": scheme + address}), None
-        )
-        assert cluster.exec("shop", "pod", ["tell"]).stdout == "through"
-
-
-@pytest.mark.parametrize(
-    ("server", "no_proxy", "uses_proxy"),
-    [
-        ("api.far.example", "", True),
-        ("api.far.example", "*", False),
-        ("api.far.example", "other.example, FAR.example", False),
-        ("api.far.example", ".far.example", False),
-        ("api.far.example", "ar.example", True),
-        ("api.far.example", "far.example:6443", False),
-        ("api.far.example", "far.example:443", True),
-        ("192.0.2.7", "192.0.2.0/24", False),
-        ("192.0.2.7", "192.0.2.7:6443", False),
-        ("192.0.2.7", "192.0.2.128/25", True),
-        ("[::1]", "", False),
-    ],
-)
-def test_no_proxy_exempts_a_server_from_the_environments_proxy(monkeypatch, server, no_proxy, uses_proxy):
-    monkeypatch.setenv("https_proxy", "http://proxy.example")
-    monkeypatch.setenv("no_proxy", no_proxy)
-    chosen = _proxy_url(KubeContext("shop", {"server": f"https://{server}:6443"}, {}))
-    assert chosen == ("http://proxy.example" if uses_proxy else None)
 
 
 def test_a_team_can_load_the_same_kubeconfig_with_the_kubernetes_package(api, certificate, tmp_path):

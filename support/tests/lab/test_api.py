@@ -5,8 +5,8 @@ from unittest.mock import MagicMock
 import pytest
 
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.kube.connections import _proxy_url
 from holdfast.kube.kubeconfig import KubeContext
+from holdfast.kube.proxies import proxy_for
 from holdfast_lab import api
 from holdfast_lab.deployed import DeployedSystem
 from holdfast_lab.embedded.cluster import EmbeddedCluster
@@ -68,4 +68,4 @@ def test_all_proxy_is_ignored_as_kubectl_ignores_it(monkeypatch):
     for name in ("https_proxy", "HTTPS_PROXY", "no_proxy", "NO_PROXY"):
         monkeypatch.delenv(name, raising=False)
     monkeypatch.setenv("ALL_PROXY", "socks5://127.0.0.1:1")
-    assert _proxy_url(KubeContext("holdfast", {"server": f"https://{EmbeddedNode(1).address}:6443"}, {})) is None
+    assert proxy_for(KubeContext("holdfast", {"server": f"https://{EmbeddedNode(1).address}:6443"}, {})) is None

@@ -57,6 +57,7 @@ class HttpApi:
         self._tls = ssl.create_default_context(cafile=str(authority)) if server.startswith("https") else None
         if self._tls:  # Python 3.13 is strict by default, and rejects CAs that kubectl accepts, such as older EKS ones
             self._tls.verify_flags &= ~ssl.VERIFY_X509_STRICT
+            self._tls.verify_flags |= ssl.VERIFY_X509_PARTIAL_CHAIN  # the cluster's CA need not be a root
         no_proxy = urllib.request.ProxyHandler({})
         self._opener = urllib.request.build_opener(no_proxy, urllib.request.HTTPSHandler(context=self._tls))
 

@@ -79,6 +79,7 @@ class NodeClient:
         self._url = f"https://{host}:{port}/api/v1/nodes/{name}"
         tls = ssl.create_default_context(cafile=str(_CREDENTIALS / "ca.crt"))
         tls.verify_flags &= ~ssl.VERIFY_X509_STRICT  # accept the same CAs as kubectl
+        tls.verify_flags |= ssl.VERIFY_X509_PARTIAL_CHAIN
         direct = urllib.request.ProxyHandler({})  # ignore proxy variables that the cluster may have injected
         self._opener = urllib.request.build_opener(direct, urllib.request.HTTPSHandler(context=tls))
 
