@@ -208,7 +208,8 @@ class Customer:
             headline = "The cluster's DNS cannot resolve the host name of a request."
             remedy = (
                 "Correct the host in the profile. "
-                "In a `url`, a host without a dot means a Service in the website's namespace."
+                "In a `url`, a host without a dot means a Service in the website's namespace. "
+                "If the host is right, check the DNS pods: kubectl -n kube-system get pods -l k8s-app=kube-dns"
             )
             raise Unknown(replace(explain_wrong_answer(headline, result, steps), remedies=[remedy]))
         if result.step >= 0 and result.status == TOO_MANY_REQUESTS:

@@ -13,6 +13,7 @@ from holdfast.base.explanation import Advice
 from holdfast.base.interrupts import is_stopping
 from holdfast.base.paths import is_user_feature
 from holdfast.checks.advice import Assessment, logs_to_read
+from holdfast.checks.web.observer_blocked import ObserverBlocked
 from holdfast.findings.commands import holdfast_test
 from holdfast.findings.finding import Finding
 from holdfast.report.attach import attach_text
@@ -68,7 +69,8 @@ def _set_advice(world: World, scenario: Any, since: datetime) -> None:
         return
     assessment = Assessment(world)
     with _errors_as_attachment():
-        logs = tuple(logs_to_read(world, since))
+        never_reached = any(isinstance(step.exception, ObserverBlocked) for step in failed_steps)
+        logs = () if never_reached else tuple(logs_to_read(world, since))
         scenario.advice[""] = Advice(prove=rerun_command, look_at=logs)
         findings_by_promise: dict[str, list[Finding]] = {}
         for step in failed_steps:

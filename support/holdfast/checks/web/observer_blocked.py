@@ -22,7 +22,12 @@ from holdfast.scenario.platform.installation import Installation
 
 _OBSERVER_LABELS = {"holdfast.dev/role": "observer"}
 _NAMESPACE_NAME_LABEL = "kubernetes.io/metadata.name"  # the label that every namespace has
+_API_SERVER_NAME = "kubernetes.default"  # a Service that every cluster has
 _RETRIES = 10  # retries per ingress address: a single response shows that the observer gets in
+
+
+class ObserverBlocked(Unknown):
+    """No request of the observer reached the website, so the website's logs say nothing about it."""
 
 
 def require_observer_not_blocked(system: SiteInstallation, pages: Collection[HttpResponse]) -> None:
@@ -34,7 +39,9 @@ def require_observer_not_blocked(system: SiteInstallation, pages: Collection[Htt
     if not pages or any(map(_reached_website, pages)) or _has_no_endpoints(system):
         return
     unanswered = not any(page.status for page in pages)
-    obstacle = _explain_policy_block(system) if unanswered else ""
+    obstacle = ""
+    if unanswered:
+        obstacle = _explain_dns_outage(system, pages) or _explain_policy_block(system) or _explain_egress_block(system)
     if not obstacle:
         obstacle = _explain_mesh_block(system, pages)
     if not obstacle and unanswered and not ingresses_without_controller(system, site):
@@ -46,7 +53,7 @@ def require_observer_not_blocked(system: SiteInstallation, pages: Collection[Htt
         if any(_reached_website(page) for page in client.send_all(retries)):
             return
     headline = f"The observer cannot get to {site.url}, so the website was not tested."
-    raise Unknown(Explanation(headline, details=[Detail("", obstacle)]))
+    raise ObserverBlocked(Explanation(headline, details=[Detail("", obstacle)]))
 
 
 def _reached_website(page: HttpResponse) -> bool:
@@ -79,6 +86,26 @@ def _explain_policy_block(system: Installation) -> str:
             command = allow_observer_command(system.namespace, policies[0], ports)
             names = _join_names(policies)
             return f"The NetworkPolicy {names} in {system.namespace} does not let it in. To allow it, run: {command}"
+    return ""
+
+
+def _explain_dns_outage(system: Installation, pages: Collection[HttpResponse]) -> str:
+    """Return a message with the fix if the cluster's DNS fails for a name that exists, and otherwise an empty string.
+
+    The caller has checked that the website's Service exists. For another host, the API server's name is tried.
+    """
+    if not any(page.failure == NetworkFailure.UNRESOLVED for page in pages):
+        return ""
+    if not system.profile.site.service and system.observer.ask_dns(_API_SERVER_NAME):
+        return ""
+    return _explain_egress_block(system) or (
+        "The cluster's DNS does not resolve the names of Services. "
+        "Check its pods: kubectl -n kube-system get pods -l k8s-app=kube-dns"
+    )
+
+
+def _explain_egress_block(system: Installation) -> str:
+    """Return a message with the fix if a NetworkPolicy limits the observer's egress, and otherwise an empty string."""
     with contextlib.suppress(ApiError):  # this RBAC permission is optional
         policies = _policies_selecting(system.cluster.list("networkpolicies", NAMESPACE), "Egress", _OBSERVER_LABELS)
         if policies and all(_policy_rules(policies, "egress")):  # an empty rule allows everything
@@ -172,7 +199,7 @@ def _explain_network_block(system: Installation, pages: Collection[HttpResponse]
     A refused connection is a reply from the target, so it does not count.
     """
     site = system.profile.site
-    if not site.service and all(page.failure == NetworkFailure.UNRESOLVED for page in pages):
+    if all(page.failure == NetworkFailure.UNRESOLVED for page in pages):
         return (
             f"The cluster's DNS does not resolve {site.address or site.hostname}. "
             "Put the IP address of the load balancer into the profile (key `address` of the website)."

@@ -11,6 +11,7 @@ import pytest
 from holdfast.base.errors import Unknown
 from holdfast.checks import diagnosis
 from holdfast.checks.web import ingress_nodes
+from holdfast.checks.web.observer_blocked import ObserverBlocked
 from holdfast.kube.errors import Forbidden
 from holdfast.kube.ingresses import why_no_controller
 from holdfast.observer.observer import HttpAnswer
@@ -42,6 +43,7 @@ def answering(folder: Path, home: Home, *answers: HttpAnswer, profile: str = PRO
     system: Any = world_of(folder, home, profile).installation
     turns = cycle(answers)
     system.observer.ask_http = lambda *_, **__: next(turns)
+    system.observer.ask_dns = lambda _: ["10.96.0.1"]
     return system
 
 
@@ -114,6 +116,15 @@ def test_a_policy_against_the_ingress_controller_is_red(tmp_path: Path, home: Ho
 def test_an_unreachable_ingress_is_inconclusive(tmp_path: Path, home: Home, answer: HttpAnswer, remedy: str) -> None:
     with raises_explained(Unknown, detail=remedy):
         ingress_nodes.request_at_every_address(answering(tmp_path, home, answer, profile=PUBLIC))
+
+
+@pytest.mark.parametrize("profile", [PROFILE, PUBLIC], ids=["service", "public"])
+def test_a_dns_outage_points_to_the_dns_pods(tmp_path, home, profile):
+    fence(home)
+    system = answering(tmp_path, home, UNRESOLVED, profile=profile)
+    system.observer.ask_dns = lambda _: []
+    with raises_explained(ObserverBlocked, detail="get pods -l k8s-app=kube-dns"):
+        ingress_nodes.request_at_every_address(system)
 
 
 def test_a_policy_in_the_observers_namespace_is_inconclusive(tmp_path: Path, home: Home) -> None:
