@@ -5,6 +5,7 @@ from __future__ import annotations
 import ctypes
 import os
 import signal
+import subprocess
 import sys
 import threading
 import time
@@ -19,6 +20,15 @@ SIGNALS = (signal.SIGINT, signal.SIGTERM)
 SECOND_INTERRUPT_HINT = "Press Ctrl-C again to exit immediately; the cluster then reverts the faults by itself."
 CALLER_VARIABLE = "HOLDFAST_CALLER"  # PID of the parent process with which a run must end
 _PR_SET_PDEATHSIG = 1  # of prctl(2)
+# Without prctl, as on macOS: signal the process $1 once its parent is no longer $2, and end when it has ended.
+_WATCH_PARENT = """
+while parent=$(ps -o ppid= -p "$1"); do
+    [ $parent = "$2" ] || { kill -TERM "$1"; exit; }
+    sleep 1
+done
+"""
+_SYSTEM_PATH = {"PATH": os.defpath}
+_watchers: list[subprocess.Popen[bytes]] = []  # kept, because Python warns of a child that is dropped while it runs
 _DEBOUNCE_S = 1.0  # signals this close together count as one: `timeout` signals a process and then its group
 _STOPPING = threading.Event()
 _callers: dict[int, int] = {}  # a run's process -> the parent with which it must end; workers inherit this
@@ -90,28 +100,41 @@ def defer_signals(on_signal: Callable[[str], object]) -> Iterator[None]:
 
 
 def terminate_with_parent() -> None:
-    """Ask the kernel to send this process SIGTERM when its parent dies (PR_SET_PDEATHSIG; Linux only).
+    """Arrange that this process gets SIGTERM when its parent dies.
 
     This does nothing unless the parent has put its PID in HOLDFAST_CALLER. The variable is removed, so that child
     processes do not inherit it.
     """
     caller = os.environ.pop(CALLER_VARIABLE, "")
-    if caller and sys.platform == "linux":
-        _callers[os.getpid()] = int(caller)
+    if not caller:
+        return
+    _callers[os.getpid()] = int(caller)
+    if sys.platform == "linux":
         ctypes.CDLL(None).prctl(_PR_SET_PDEATHSIG, signal.SIGTERM.value)
-        if os.getppid() != int(caller):  # the parent died while this process was starting
-            signal.raise_signal(signal.SIGTERM)
+    else:  # a process, because workers cannot be forked beside a thread
+        null = subprocess.DEVNULL
+        command = ["/bin/sh", "-c", _WATCH_PARENT, "sh", str(os.getpid()), caller]
+        _watchers.append(
+            subprocess.Popen(command, stdin=null, stdout=null, stderr=null, env=_SYSTEM_PATH, start_new_session=True)
+        )
+    if os.getppid() != int(caller):  # the parent died while this process was starting
+        signal.raise_signal(signal.SIGTERM)
 
 
 def has_caller_died() -> bool:
-    """Return whether a SIGTERM may be the kernel's notice that the run's parent has died, and not a user's wish."""
-    for process, caller in _callers.items():
-        try:
-            if f"\nPPid:\t{caller}\n" not in Path(f"/proc/{process}/status").read_text(encoding="utf-8"):
-                return True
-        except OSError:
-            return True
-    return False
+    """Return whether a SIGTERM may be the notice that the run's parent has died, and not a user's wish."""
+    return any(_parent_of(process) != caller for process, caller in _callers.items())
+
+
+def _parent_of(process: int) -> int | None:
+    """Return the PID of a process's parent, or None if the process is gone."""
+    try:
+        if sys.platform == "linux":
+            status = Path(f"/proc/{process}/status").read_text(encoding="utf-8")
+            return int(status.partition("\nPPid:")[2].split()[0])
+        return int(subprocess.check_output(["ps", "-o", "ppid=", "-p", str(process)], env=_SYSTEM_PATH))
+    except (OSError, subprocess.CalledProcessError):
+        return None
 
 
 class Child(Protocol):

@@ -116,13 +116,14 @@ def test_a_child_that_is_left_alone_ends_by_itself() -> None:
 
 
 @pytest.mark.process
-@pytest.mark.skipif(sys.platform != "linux", reason="only Linux tells a process that its parent has died")
-def test_a_run_stops_gracefully_when_its_parent_is_killed() -> None:
-    child = CHILD.replace('print("listening"', 'interrupts.end_with_caller(); print("listening"')
-    child = "from holdfast.base import interrupts" + child.replace("sys.exit(5)", "print('ended')")
+@pytest.mark.parametrize("platform", sorted({sys.platform, "darwin"}))
+def test_a_run_stops_gracefully_when_its_parent_is_killed(platform: str) -> None:
+    setup = f"sys.platform = {platform!r}; interrupts.terminate_with_parent(); assert not interrupts.has_caller_died()"
+    child = CHILD.replace('print("listening"', f'{setup}; print("listening"')
+    child = "from holdfast.base import interrupts" + child.replace("sys.exit(5)", "print(interrupts.has_caller_died())")
     script = f'{interrupts.CALLER_VARIABLE}=$$ "$0" -c "$1" & wait'
     with subprocess.Popen(["sh", "-c", script, sys.executable, child], stdout=subprocess.PIPE) as caller:
         assert caller.stdout is not None
         assert caller.stdout.readline() == b"listening\n"
         caller.kill()
-        assert caller.stdout.read() == b"ended\n"
+        assert caller.stdout.read() == b"True\n"

@@ -25,6 +25,9 @@ from holdfast.base.paths import workspace_dir
 
 _SHARED_MODULE = "holdfast.kube.connecting"
 _CHILD_MODULES = ("holdfast.runner.parallel", "holdfast.runner.hooks", "holdfast.runner.inapplicable_steps")
+# On macOS, a name lookup in a forked worker can crash, in Objective-C's check for forks or in the system's logging.
+# These variables turn both off. They are read when a program starts, so there behave itself is not forked.
+_MACOS_FORK_VARIABLES = {"OBJC_DISABLE_INITIALIZE_FORK_SAFETY": "YES", "OS_ACTIVITY_MODE": "disable"}
 _waiting: list[_Fork] = []
 
 
@@ -85,9 +88,10 @@ class _Fork:
 def prefork() -> Iterator[None]:
     """Fork a child now, so that a call of `start` inside the block launches behave faster.
 
-    Nothing is forked if this process has threads or its output is captured.
+    Nothing is forked on macOS, or if this process has threads or its output is captured.
     """
-    if threading.active_count() == 1 and (sys.stdout, sys.stderr) == (sys.__stdout__, sys.__stderr__):
+    is_captured = (sys.stdout, sys.stderr) != (sys.__stdout__, sys.__stderr__)
+    if sys.platform != "darwin" and threading.active_count() == 1 and not is_captured:
         with gc_paused():
             import_module(_SHARED_MODULE)
         _waiting.append(_Fork())
@@ -99,7 +103,9 @@ def prefork() -> Iterator[None]:
 
 
 def start(arguments: Sequence[str], variables: Mapping[str, str]) -> Child:
-    """Start behave in the workspace with exactly this environment, in a process group of its own."""
+    """Start behave in the workspace with this environment, in a process group of its own."""
+    if sys.platform == "darwin":
+        variables = {**_MACOS_FORK_VARIABLES, **variables}
     if not _waiting:
         command = [sys.executable, "-m", "behave", *arguments]
         return subprocess.Popen(command, cwd=workspace_dir(), env=variables, process_group=0)
