@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping
 from decimal import Decimal
+from typing import Any
 
 
 def amount(text: object) -> Decimal:
@@ -12,6 +13,15 @@ def amount(text: object) -> Decimal:
 
     parse: Callable[[object], Decimal] = parse_quantity  # untyped in its package
     return parse(text)
+
+
+def container_limit(pod: Mapping[str, Any], container: str, resource: str) -> Decimal:
+    """Return the limit that the kubelet sets for a container: its own, or else its pod's. It is 0 if there is none."""
+    for spec in (*pod["spec"]["containers"], *pod["spec"].get("initContainers", [])):
+        if spec["name"] == container:
+            limits = pod["spec"].get("resources", {}).get("limits", {}) | spec.get("resources", {}).get("limits", {})
+            return amount(limits.get(resource, 0))
+    return Decimal(0)
 
 
 def amounts(quantities: Mapping[str, object] | None) -> dict[str, Decimal]:

@@ -13,17 +13,15 @@ from holdfast.faults.crashes.ephemeral import status_of
 from holdfast.faults.node_agent.fault import AgentFault
 from holdfast.faults.proof import wait_for_evidence
 from holdfast.kube import Cluster, Json
-from holdfast.kube.quantities import amount
+from holdfast.kube.quantities import container_limit
 
 CPU, MEMORY = "cpu", "memory"
 
 
 def require_limit(pod: Json, container: str, resource: str) -> float:
-    """Return a container's limit in cores or bytes. Raise Skipped if it has none."""
-    for spec in (*pod["spec"]["containers"], *pod["spec"].get("initContainers", [])):
-        limit = amount(spec.get("resources", {}).get("limits", {}).get(resource, 0))
-        if spec["name"] == container and limit:
-            return float(limit)
+    """Return a container's limit in cores or bytes. Raise Skipped if neither it nor its pod has one."""
+    if limit := container_limit(pod, container, resource):
+        return float(limit)
     raise Skipped(
         f"the container {container} has no `resources.limits.{resource}`, "
         "so the pressure could reach other pods on its node"

@@ -9,7 +9,7 @@ from functools import partial
 from holdfast.base.waiting import Deadline
 from holdfast.clients.sql import SqlError, host_list_timeout, split_host_port
 from holdfast.failover.writers import EndpointWriters
-from holdfast.kube.quantities import amount
+from holdfast.kube.quantities import container_limit
 from holdfast.observer.plan import MAX_PROBE_RUN_S, ProbePlan, Spec
 from holdfast.profiles.endpoints import WriteEndpoint
 from holdfast.scenario.guards.safety import MEMBER_QUERY_TIMEOUT_S, require_free_space
@@ -128,13 +128,8 @@ def write(system: Installation) -> Traffic:
 
 def _has_little_cpu(database: Postgres) -> bool:
     """Return whether any member's CPU limit is too low for the usual rate."""
-    for pod in database.system.parts.pod_objects(database.name):
-        for container in pod["spec"]["containers"]:
-            if container["name"] == database.entry.container:
-                cpu_limit = container.get("resources", {}).get("limits", {}).get("cpu", 1)
-                if amount(cpu_limit) < _LOW_CPU_LIMIT:
-                    return True
-    return False
+    pods = database.system.parts.pod_objects(database.name)
+    return any(0 < container_limit(pod, database.entry.container, "cpu") < _LOW_CPU_LIMIT for pod in pods)
 
 
 def start_member_writer(system: Installation, traffic: Traffic, pod: Pod, *, keeps: bool = False) -> None:

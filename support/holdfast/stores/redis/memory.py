@@ -8,7 +8,7 @@ from dataclasses import dataclass, replace
 from holdfast.base.errors import Unknown
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.findings.finding import Finding
-from holdfast.kube.quantities import amount
+from holdfast.kube.quantities import container_limit
 from holdfast.observer.observer import RespError
 from holdfast.scenario.platform.workloads import Pod
 from holdfast.stores.redis import authentication, rules
@@ -55,13 +55,11 @@ def find_memory_shortages(redis: Redis) -> list[Finding]:
         if full_maxmemory := check_maxmemory(memory_from_info(pod.name, info)):
             findings += full_maxmemory
             continue
-        for container in pod_objects[pod.name]["spec"]["containers"]:
-            if container["name"] == redis.entry.container:
-                limit = int(amount(container.get("resources", {}).get("limits", {}).get("memory", 0)))
-                used = int(info.get("used_memory_rss", 0))
-                findings += rules.detect_full_container(
-                    pod.name, used=used, limit=limit, needed=RESERVE_BYTES + _TEST_DATA_BYTES
-                )
+        limit = int(container_limit(pod_objects[pod.name], redis.entry.container, "memory"))
+        used = int(info.get("used_memory_rss", 0))
+        findings += rules.detect_full_container(
+            pod.name, used=used, limit=limit, needed=RESERVE_BYTES + _TEST_DATA_BYTES
+        )
     return findings
 
 

@@ -10,6 +10,7 @@ import pytest
 from holdfast.base.errors import Broken, Unknown
 from holdfast.checks.web import slowdown
 from holdfast.checks.workloads.pressure import StarvedPod
+from holdfast.faults.node_agent.pressure import require_limit
 from holdfast.scenario.incident import Incident
 from holdfast.verdicts.attempts import SlowPhase
 from support.tests.controls.customers import attempts
@@ -77,6 +78,18 @@ def test_data_is_guarded_against_an_autoscaler_that_answers_the_pressure(injecte
     assert not refusal(api, injected)
     autoscaler = {"name": "books", "min": 1, "max": 3, "cpu_percent": 70}
     assert "emptyDir" in refusal(api, injected, workload={"autoscaler": autoscaler})
+
+
+@pytest.mark.parametrize(("own", "limit"), [({}, 2), ({"memory": "1Gi"}, 2), ({"cpu": "500m"}, 0.5)])
+def test_a_container_without_a_limit_has_that_of_its_pod(own, limit):
+    containers = [
+        {"name": "proxy", "resources": {"limits": {"cpu": "1"}}},
+        {"name": "app", "resources": {"limits": own}},
+    ]
+    assert (
+        require_limit({"spec": {"resources": {"limits": {"cpu": "2"}}, "containers": containers}}, "app", "cpu")
+        == limit
+    )
 
 
 def test_profile_check_says_which_limit_is_missing(monkeypatch):
