@@ -40,6 +40,11 @@ def scale_timeout(seconds: float) -> float:
     return seconds * patience_from(os.environ)
 
 
+def extend_timeout(seconds: float) -> float:
+    """Lengthen a timeout by HOLDFAST_PATIENCE. A factor below 1 does not shorten it."""
+    return max(seconds, scale_timeout(seconds))
+
+
 def api_timeout_s() -> float:
     """Return the timeout in seconds for a Kubernetes API call. HOLDFAST_PATIENCE can only lengthen it."""
-    return max(Limits().connect, scale_timeout(Limits().connect))
+    return extend_timeout(Limits().connect)

@@ -546,9 +546,14 @@ def move_primary_off_control_plane(world: World) -> None:
     control_plane = {node["metadata"]["name"] for node in system.cluster.list("nodes", labels=CONTROL_PLANE)}
     if system.database.leading_pod().node not in control_plane:
         return
-    if not system.database.entry.switchover:
-        raise Skipped("the database's primary is on a control plane node, and holdfast cannot request a switchover")
+    require_switchover_off_control_plane(system.database.entry)
     switch_over_avoiding(world, control_plane)
+
+
+def require_switchover_off_control_plane(entry: StoreSection) -> None:
+    """Raise Skipped unless holdfast can move this store's primary, which is on a control plane node."""
+    if not entry.switchover:
+        raise Skipped("the database's primary is on a control plane node, and holdfast cannot request a switchover")
 
 
 def switch_over_avoiding(world: World, avoided: set[str]) -> None:

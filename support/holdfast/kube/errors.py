@@ -13,7 +13,8 @@ class ApiError(Exception):
     """A Kubernetes API call failed, in the API server or on the way to or from it."""
 
     def __init__(self, status: int, reason: str, message: str, causes: Mapping[str, str] | None = None) -> None:
-        super().__init__(f"{reason} ({status}): {message}" if status else f"{reason}: {message}")
+        summary = f"{reason} ({status})" if status else reason
+        super().__init__(f"{summary}: {message}" if message else summary)
         self.status = status
         self.reason = reason
         self.message = message

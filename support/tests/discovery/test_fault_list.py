@@ -14,11 +14,12 @@ from behave.parser import parse_feature
 from holdfast.base.paths import workspace_dir
 from holdfast.clusters.existing import ExistingProvider
 from holdfast.commands.profile_check import check as profile_check
+from holdfast.commands.profile_check.fault_plan import listing
 from holdfast.commands.profile_check.fault_plan.listing import add_fault_list
 from holdfast.faults import scripts
 from holdfast.findings import rules
 from holdfast.findings.finding import Rule
-from holdfast.kube import Cluster
+from holdfast.kube import Cluster, Unreachable
 from holdfast.kube.execution import ExecResult
 from holdfast.kube.workloads import ZONE
 from holdfast.profiles import Profile
@@ -66,13 +67,17 @@ def _with_a_shell(monkeypatch: pytest.MonkeyPatch) -> None:
     answer(monkeypatch, 0)
 
 
-def listed(api: FakeApi, body: dict[str, Any], *, powered: bool = False, full: bool = False, **known: Any) -> list[str]:
+def listed(
+    api: FakeApi, body: dict[str, Any], *, powered: bool = False, full: bool = False, uncut: str = "", **known: Any
+) -> list[str]:
     api.put("namespaces", NS, metadata={"labels": {"holdfast.dev/faults": "allowed"}})
     for number in range(3):
         labels = {} if number else {"node-role.kubernetes.io/control-plane": ""}
         labels[ZONE] = "aab"[number]
         api.put("nodes", f"machine-{number}", metadata={"labels": labels}, spec={}, status=made.RUNNING)
-    platform: Any = mock.Mock() if powered else ExistingProvider([], "")
+    platform: Any = (
+        mock.Mock(**{"node_faults.why_cannot_cut_off.return_value": uncut}) if powered else ExistingProvider([], "")
+    )
     profile = Profile.model_validate({"cluster": {"namespace": NS}, **body})
     checked = replace(profile_check.check(api.cluster(), platform, "mine.yaml", profile), **known)
     found = add_fault_list(checked, platform, "no observer", full=full)
@@ -149,6 +154,43 @@ def test_nodes_are_listed_with_their_pods_and_the_switchover_before_is_a_fault_t
     moved = row(lines, "the primary database runs on a node that may be switched off")
     assert moved[1] == "exec (switchover by the manager)"
     assert moved[2].startswith("only if it is on a control plane node: the primary")
+
+
+POWER = "the node of the primary database loses its power"
+
+
+@pytest.mark.parametrize(
+    "node", [{"spec": {"unschedulable": True}, "status": made.RUNNING}, {"spec": {}, "status": {}}]
+)
+def test_a_node_fault_that_a_run_would_refuse_is_listed_as_refused(node):
+    api = databases()
+    api.put("nodes", "spare", **node)
+    assert row(listed(api, ORDERS, powered=True, primaries=PRIMARY), POWER)[1] == "refused: not safe now"
+
+
+def test_a_network_cut_that_the_provider_cannot_make_is_listed_as_skipped():
+    lines = listed(databases(), ORDERS, powered=True, uncut="the daemon is remote", primaries=PRIMARY)
+    assert row(lines, POWER)[1] == "platform (power off)"
+    assert any("skipped: no suitable node" in line for line in lines)
+    assert not any("platform (network cut)" in line for line in lines)
+
+
+def test_a_node_fault_is_listed_as_skipped_if_the_primary_cannot_leave_the_control_plane(monkeypatch):
+    on_control_plane = {"powered": True, "primaries": {"orders": "orders-db-0"}}
+    assert row(listed(databases(), ORDERS, **on_control_plane), POWER)[1] == "platform (power off)"
+    entry = Profile.model_validate({"cluster": {"namespace": NS}, **ORDERS}).stores["orders"]
+    monkeypatch.setattr(type(entry), "switchover", property(lambda _: False), raising=False)
+    assert row(listed(databases(), ORDERS, **on_control_plane), POWER)[1] == "skipped: no suitable node"
+
+
+def test_the_time_for_the_list_follows_the_patience(monkeypatch):
+    monkeypatch.setenv("HOLDFAST_PATIENCE", "3")
+
+    def time_out(calls, within):
+        return dict.fromkeys(calls, Unreachable(0, f"no response within {within:g} s", ""))
+
+    monkeypatch.setattr(listing, "call_concurrently", time_out)
+    assert "could not be listed (no response within 180 s). On a slow cluster" in listed(databases(), ORDERS)[1]
 
 
 @pytest.mark.parametrize(

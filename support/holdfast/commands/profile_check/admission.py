@@ -7,6 +7,7 @@ from dataclasses import replace
 from functools import partial
 
 from holdfast.base.errors import ExitCode, Skipped
+from holdfast.base.limits import extend_timeout
 from holdfast.clusters.base import ClusterProvider
 from holdfast.commands.profile_check.check import ProfileCheckResult
 from holdfast.commands.profile_check.skips import Skip
@@ -54,7 +55,7 @@ def skip_if_agents_denied(
     if _NEEDS_PROBE_PODS in all_tags:
         requests["probes"] = dry_runs.probe_pods
     responses = call_concurrently(
-        {name: partial(_denial_reason, request) for name, request in requests.items()}, _TIMEOUT_S
+        {name: partial(_denial_reason, request) for name, request in requests.items()}, extend_timeout(_TIMEOUT_S)
     )
     denials: dict[str, str] = {}
     for name, response in responses.items():

@@ -12,6 +12,7 @@ from typing import Any, TypeVar
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.explanation import complaint_text
 from holdfast.base.feature_files import features_that_may_run
+from holdfast.base.limits import extend_timeout
 from holdfast.clusters import lab
 from holdfast.clusters.asleep import is_scaled_to_zero
 from holdfast.clusters.base import ClusterProvider
@@ -155,7 +156,7 @@ class ProfileCheckResult:
 def check(cluster: Cluster, platform: ClusterProvider, name: str, profile: Profile) -> ProfileCheckResult:
     """Compare a profile with its cluster, within a time limit. Raises Refusal if the cluster cannot be read."""
     compare = partial(_compare_with_cluster, cluster, platform, name, profile)
-    checked = call_concurrently({"": compare}, _CHECK_TIMEOUT_S)[""]
+    checked = call_concurrently({"": compare}, extend_timeout(_CHECK_TIMEOUT_S))[""]
     if isinstance(checked, ApiError):
         raise refusal_for(checked) from checked
     return checked
@@ -166,7 +167,8 @@ def _compare_with_cluster(live: Cluster, platform: ClusterProvider, name: str, p
     require_testable_namespace(live, profile, platform)
     namespace = profile.cluster.namespace
     responses = call_concurrently(
-        {kind: partial(list_objects, live, kind, namespace) for kind in _SNAPSHOT_KINDS}, _LIST_TIMEOUT_S
+        {kind: partial(list_objects, live, kind, namespace) for kind in _SNAPSHOT_KINDS},
+        extend_timeout(_LIST_TIMEOUT_S),
     )
     raise_failed_reads(responses)
     objects = {kind: response for kind, response in responses.items() if not isinstance(response, ApiError)}

@@ -10,7 +10,7 @@ from itertools import takewhile
 
 from holdfast.base.errors import AccessDenied, Refusal, Unknown, explanation_of
 from holdfast.base.explanation import complaint_text
-from holdfast.base.limits import Limits
+from holdfast.base.limits import Limits, extend_timeout
 from holdfast.base.settings import settings_from
 from holdfast.base.waiting import Deadline
 from holdfast.checks.web import outside
@@ -145,7 +145,7 @@ def _with_stores_and_websites(
     facts = _StoreFacts(checked.namespace_objects, dict(checked.findings))
     reachable = [name for name in entry_names if name not in checked.unreachable]
     with ThreadPoolExecutor(_MAX_THREADS) as pool:
-        outcomes = pool.map(partial(_test_entry, suite, Deadline(_START_DEADLINE_S), facts), reachable)
+        outcomes = pool.map(partial(_test_entry, suite, Deadline(extend_timeout(_START_DEADLINE_S)), facts), reachable)
         results = dict(zip(reachable, outcomes, strict=True))
     finished = {name: result for name, result in results.items() if result is not None}
     problems = []

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping
+from collections.abc import Collection
 from math import inf
 
 from holdfast.base.errors import Skipped
@@ -13,6 +13,7 @@ from holdfast.kube import Json
 from holdfast.report.caveats import attach_caveat
 from holdfast.scenario.injection import disturbances
 from holdfast.scenario.platform.installation import Installation
+from holdfast.scenario.platform.workloads import Pod
 from holdfast.scenario.traffic import MINORITY
 from holdfast.scenario.world import World
 
@@ -47,17 +48,12 @@ def simulated_node_loss_fault(
     """
     system = world.installation
     pods = disturbances.system_pods_on(world, nodes)
-    bodies = {}
-    for pod in pods:
-        bodies[pod.name_from(system.namespace)] = system.cluster.get(
-            "pods", pod.name, pod.namespace or system.namespace
-        )
-    _require_readiness_probes(system, bodies)
+    require_readiness_probes(world, nodes)
 
     reachable: list[str] = []
     if keep_local_traffic:
-        for body in bodies.values():
-            reachable.extend(addresses_of(body))
+        for pod in pods:
+            reachable.extend(addresses_of(_read_pod(system, pod)))
         traffic = world.find_traffic()
         if traffic and MINORITY in traffic.running_probes.required_writers:
             reachable.extend(disturbances.observers_on(system, nodes))
@@ -68,21 +64,27 @@ def simulated_node_loss_fault(
     return fault
 
 
-def _require_readiness_probes(system: Installation, bodies: Mapping[str, Json]) -> None:
-    """Raise Skipped if a website pod's readiness probe is missing or too slow for a simulated node loss.
+def require_readiness_probes(world: World, nodes: Collection[str]) -> None:
+    """Raise Skipped if a website pod's readiness probe is missing or too slow to simulate the loss of these nodes.
 
     Once cut off, such a pod would stay in its Service for longer than after a real node failure.
     """
+    system = world.installation
+    pods = {pod.name_from(system.namespace): pod for pod in disturbances.system_pods_on(world, nodes)}
     website_pods: set[str] = set()
     for site in system.profile.web.values():
         for workload in site.workloads:
             website_pods.update(pod.name_from(system.namespace) for pod in system.parts.pods(workload))
-    for name in sorted(website_pods & bodies.keys()):
-        if _seconds_until_unready(bodies[name]) > _NODE_NOT_READY_S:
+    for name in sorted(website_pods & pods.keys()):
+        if _seconds_until_unready(_read_pod(system, pods[name])) > _NODE_NOT_READY_S:
             raise Skipped(
                 f"cutting {name} off would not simulate the loss of its node: no readiness probe over the network "
                 f"takes it out of its Service within {_NODE_NOT_READY_S:g} s, as the node controller would"
             )
+
+
+def _read_pod(system: Installation, pod: Pod) -> Json:
+    return system.cluster.get("pods", pod.name, pod.namespace or system.namespace)
 
 
 def _seconds_until_unready(pod: Json) -> float:

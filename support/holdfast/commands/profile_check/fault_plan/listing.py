@@ -10,7 +10,7 @@ from types import SimpleNamespace
 from typing import Any, NoReturn
 
 from holdfast.base.errors import Unknown
-from holdfast.base.limits import Limits
+from holdfast.base.limits import Limits, extend_timeout
 from holdfast.base.paths import is_user_feature
 from holdfast.base.settings import settings_from
 from holdfast.clusters.base import ClusterProvider
@@ -25,7 +25,7 @@ from holdfast.discovery.namespace import call_concurrently
 from holdfast.faults import means
 from holdfast.faults.guards import MAX_FAULT_DURATION_S
 from holdfast.findings.finding import Finding
-from holdfast.kube import ApiError
+from holdfast.kube import ApiError, Unreachable
 from holdfast.observer.observer import Observer
 from holdfast.profiles import Profile
 from holdfast.profiles.systems import systems_in
@@ -43,7 +43,7 @@ from holdfast.scenario.world import Things, World
 
 _MAX_ENTRIES = 8  # stores and websites listed without --full; each needs a few execs in its pods
 _MAX_WORKLOADS = 16  # per store or website
-_BATCH_TIMEOUT_S = 20.0
+_BATCH_TIMEOUT_S = 60.0  # a healthy cluster takes a few seconds
 _WHOLE_PROFILE = "scenarios about the whole profile"
 _WIDTH = 120  # of the lists of pods
 
@@ -92,9 +92,10 @@ def add_fault_list(
     for first in range(0, len(listed), _MAX_ENTRIES):
         batch = listed[first : first + _MAX_ENTRIES]
         tasks = {entry: partial(_render_plan, plans[entry], checked.primaries, dry, full=full) for entry in batch}
-        for entry, rendered in call_concurrently(tasks, _BATCH_TIMEOUT_S).items():
+        for entry, rendered in call_concurrently(tasks, extend_timeout(_BATCH_TIMEOUT_S)).items():
             if isinstance(rendered, ApiError):
-                lines.append(f"  {entry or _WHOLE_PROFILE}: its faults could not be listed ({rendered})")
+                remedy = ". On a slow cluster, set HOLDFAST_PATIENCE=3." if isinstance(rendered, Unreachable) else ""
+                lines.append(f"  {entry or _WHOLE_PROFILE}: its faults could not be listed ({rendered}){remedy}")
             else:
                 lines += rendered
     if omitted:
@@ -300,7 +301,7 @@ def _table_rows(targets: Targets, node_targets: NodeTargets, mechanisms: Mechani
     duration = f"{hit.seconds:g} s" if hit.seconds else "once"
     condition = f"only if {hit.only}: " if hit.only else ""
     if hit.whom in NODE_TARGETS:
-        yield duration, mechanisms.describe(hit, ""), node_targets.describe(hit)
+        yield duration, mechanisms.describe_node_fault(hit, node_targets), node_targets.describe(hit)
     elif hit.whom is Whom.OTHER:
         yield duration, mechanisms.describe(hit, ""), hit.target
     else:

@@ -9,6 +9,7 @@ from holdfast.base.errors import Refusal, Skipped, Unknown
 from holdfast.checks.workloads.pressure import RESOURCE_BY_MEANS, require_limits
 from holdfast.clients.sql import SqlError
 from holdfast.commands.profile_check.fault_plan.admission import Admission
+from holdfast.commands.profile_check.fault_plan.node_targets import NodeTargets
 from holdfast.commands.profile_check.fault_plan.outages import predict_skip
 from holdfast.failover.external import opt_in
 from holdfast.faults import means
@@ -80,6 +81,27 @@ class Mechanisms:
         except NotAdmitted as reason:
             self.denied.setdefault(hit, str(reason))
             return f"{_SKIPPED}not admitted"
+
+    def describe_node_fault(self, hit: Hit, node_targets: NodeTargets) -> str:
+        """Return how a fault of a node or zone would be injected, or that the guards of a run would reject it."""
+        mechanism = self.describe(hit, "")
+        if mechanism.startswith(_SKIPPED):
+            return mechanism
+        try:
+            rejections, has_no_target = node_targets.rejections(hit)
+        except _EXPECTED_ERRORS:  # a run finds it out
+            return mechanism
+        for place, rejection in rejections.items():
+            where = "a node or zone" if has_no_target else place
+            if isinstance(rejection, Refusal):
+                self.caveats[f"A fault of {where} would be refused. {rejection.sentence} {rejection.remedy}"] = None
+            elif has_no_target:
+                self.denied.setdefault(hit, str(rejection))
+            else:
+                self.caveats[f"A fault of {where} would be skipped, because {rejection}."] = None
+        if not (rejections and has_no_target):
+            return mechanism
+        return f"{_SKIPPED}no suitable node" if hit in self.denied else "refused: not safe now"
 
     def _might_not_recover(self, hit: Hit, name: str) -> bool:
         """Return whether a run would skip the planned fault because a store might need manual recovery afterwards.

@@ -4,10 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from functools import cached_property
+from itertools import islice
 
-from holdfast.base.errors import Unknown
+from holdfast.base.errors import Skipped, Unknown
 from holdfast.checks import failure_domains, rolling_drain
-from holdfast.commands.profile_check.fault_plan import neighbours
+from holdfast.commands.profile_check.fault_plan import neighbours, node_guards
 from holdfast.commands.profile_check.fault_plan.targets import Targets, alternatives_suffix
 from holdfast.faults import means
 from holdfast.faults.drain import pods_to_evict, why_no_drain
@@ -42,6 +43,16 @@ class NodeTargets:
             alternatives = join_names([name for name in names if name != current])
             return f"{description}, now {current}{alternatives_suffix(alternatives)}"
         return f"{description}: {join_names(names, ' or ') or 'there is none'}"
+
+    def rejections(self, hit: Hit) -> tuple[node_guards.Rejections, bool]:
+        """Return why a run would reject the fault, by node or zone, and whether that leaves it no target."""
+        candidates = self._candidates(hit)
+        primary = self._targets.primary(hit.entries[0]) if hit.whom is Whom.NODE_OF_PRIMARY else None
+        if reason := node_guards.why_primary_cannot_move(self._world, hit, primary, candidates):
+            return {"": Skipped(reason)}, True
+        checked = dict(islice(candidates.items(), None if self._targets.full else _MAX_LOCATIONS))
+        rejections = node_guards.find_rejections(self._world, hit, checked)
+        return rejections, rejections.keys() == checked.keys()
 
     def pod_lines(self, hits: Sequence[Hit]) -> list[str]:
         """Return a line for each node or zone that these faults may hit, listing the affected pods."""
