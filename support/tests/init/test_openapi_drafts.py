@@ -253,6 +253,16 @@ def test_a_security_scheme_becomes_a_sign_in(site: Draft, scheme: Object, action
     assert site({"/rings": {"get": {}}, "/me": {"get": {}}}, **top)["actions"]["signs in"] == action
 
 
+@pytest.mark.parametrize(
+    "failing",
+    [{"/demo": {"get": {"summary": "Always fails"}}}, {"/status": {"get": gives(TEXT, "503")}}, {"/oops": {"get": {}}}],
+)
+def test_the_page_is_not_one_that_is_meant_to_fail(site: Draft, failing: Object) -> None:
+    found = site(failing | {"/rings": {"get": {}}, "/shipping": {"get": {}}})
+    assert found["page"] == "/rings"
+    assert "page: /rings   # a guess" in found["text"]
+
+
 def test_a_key_in_the_query_goes_with_each_request_that_needs_it(site: Draft) -> None:
     schemes = {"securitySchemes": {"key": {"type": "apiKey", "in": "query", "name": "k"}}}
     found = site({"/a": {"get": {}}, "/b": {"get": {"security": []}}}, components=schemes, security=[{"key": []}])

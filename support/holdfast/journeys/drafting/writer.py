@@ -56,6 +56,7 @@ class DraftedWebsite:
     journey: Object
     left_out: Sequence[str]
     scenario: Sequence[str] = ()  # the lines of a sample feature; without them, the journey is commented out
+    page_comment: str = ""
 
 
 def is_reachable(origin: str) -> bool:
@@ -85,8 +86,9 @@ def _render_profile(site: DraftedWebsite, source: DraftSource) -> Iterator[str]:
     yield "cluster: {namespace: my-namespace}   # replace with yours"
     yield f"web:\n  {_render_flow_value(site.name)}:"
     yield f"    url: {_render_flow_value(site.url)}   # {site.url_comment}"
-    page_comment = "" if site.page else "   # replace with a page that needs no sign-in"
-    yield f"    page: {_render_block_value(site.page or '/')}{page_comment}"
+    page_comment = site.page_comment if site.page else "replace with a page that needs no sign-in"
+    page_line = f"    page: {_render_block_value(site.page or '/')}"
+    yield f"{page_line}   # {page_comment}" if page_comment else page_line
     yield from render_actions(site)
     yield from _render_comment("For a file in features/", site.scenario)
     yield from render_left_out(site)

@@ -44,6 +44,15 @@ def from_openapi(file: str) -> DraftedProfile:
     messages = []
     if drafts.left_out:
         messages.append(f"Operations left out: {len(drafts.left_out)}; the end of the draft says why.")
-    website = DraftedWebsite(site, url, url_comment, drafts.page, drafts.actions, drafts.journey(), drafts.left_out)
+    website = DraftedWebsite(
+        site,
+        url,
+        url_comment,
+        drafts.page,
+        drafts.actions,
+        drafts.journey(),
+        drafts.left_out,
+        page_comment="a guess: it must return 200 without a sign-in",
+    )
     remedy = "Try a copy of the document that has only the paths you need."
     return render_draft(website, DraftSource(file, "an OpenAPI document", remedy), [*messages, url_advice])

@@ -34,6 +34,8 @@ from holdfast.profiles.actions import placeholders
 from holdfast.profiles.sentences import BUILT_IN
 
 _IGNORED_HEADERS = ("accept", "content-type", "authorization")  # OpenAPI says to ignore parameters of these names
+_HEALTH_PATH = re.compile(r"(?<![a-z])(health|ping(?![a-z])|status|heartbeat)|^/$")
+_FAILURE = re.compile(r"(?<![a-z])(fail|crash|oops|panic|throw|exception|error)", re.IGNORECASE)
 
 
 class OpenApiDrafts:
@@ -54,8 +56,9 @@ class OpenApiDrafts:
             self._link_read_and_delete(kind)
 
     def _find_public_page(self) -> str:
-        """Return a path that needs no authentication or parameters, preferably a health check, or "" if
-        there is none.
+        """Return a path that is documented to succeed without authentication or parameters, or "" if there is none.
+
+        A health check is preferred.
         """
         public = [
             operation
@@ -63,8 +66,8 @@ class OpenApiDrafts:
             if is_simple_get(operation) and not any(operation.security) and "//" not in operation.base
         ]
         best = min(
-            public,
-            key=lambda operation: not re.search("health|ping|status|heartbeat|^/$", operation.path),
+            filter(_seems_to_succeed, public),
+            key=lambda operation: not _HEALTH_PATH.search(operation.path),
             default=None,
         )
         return best.base + quote_path(best.path) if best else ""
@@ -232,6 +235,14 @@ class OpenApiDrafts:
             return {}
         setup = {"first": "signs in"} if "signs in" in self.actions else {}
         return setup | {"again": min(standalone, key=risk).name}
+
+
+def _seems_to_succeed(operation: ApiOperation) -> bool:
+    """Return False if the operation's documented statuses lack 200, or if its names speak of a failure."""
+    statuses = {str(status).upper() for status in operation.responses}
+    if statuses and statuses.isdisjoint(("200", "2XX", "DEFAULT")):
+        return False
+    return not _FAILURE.search(f"{operation.path} {operation.summary} {operation.id}")
 
 
 def _is_exploded(parameter: Object) -> bool:
