@@ -69,3 +69,9 @@ def test_submit_names_the_page_of_a_form_that_is_sent_elsewhere(tmp_path, sent, 
     ]
     actions = draft_from_har(tmp_path, as_exported(entries)).actions
     assert [action["submit"] for action in actions.values() if "submit" in action] == ["/orders/new"]
+
+
+@pytest.mark.parametrize(("platform", "pulls"), [("existing", True), ("kind", False), ("embedded", False)])
+def test_the_pull_of_the_observer_is_mentioned_only_where_it_happens(monkeypatch, platform, pulls):
+    monkeypatch.setenv("HOLDFAST_PLATFORM", platform)
+    assert ("Docker Hub" in made(f"{HEAD}web:\n{BLOCK}")) == pulls

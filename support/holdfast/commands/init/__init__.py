@@ -11,6 +11,8 @@ import yaml
 
 from holdfast.base.errors import Refusal
 from holdfast.base.paths import PROFILE_FILE
+from holdfast.clusters.choice import wanted_platform
+from holdfast.clusters.existing import EXISTING
 from holdfast.commands.init import behave_project, editors
 from holdfast.journeys.drafting.merging import merge_into_profile
 from holdfast.journeys.drafting.openapi import from_openapi
@@ -107,7 +109,8 @@ def init(
     yield from messages
     if may_write_profile:
         yield from _missing_clients(files[PROFILE_FILE])
-    yield "On your own cluster, the observer pulls python:3.11 from Docker Hub, unless you set `observer.image`."
+    if wanted_platform() in ("", EXISTING):  # discovery has set it to the provider of the cluster that it read
+        yield "On your own cluster, the observer pulls python:3.11 from Docker Hub, unless you set `observer.image`."
     yield "Next: `holdfast profile check`, then `holdfast test --tags @smoke`."
     if _JOURNEY_FEATURE in files:
         yield f"To crash the database while the recorded journey runs, use `holdfast test {_JOURNEY_FEATURE}`."
