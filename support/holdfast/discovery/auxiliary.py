@@ -11,7 +11,7 @@ from collections.abc import Sequence
 from holdfast.discovery.hints import hint, pattern
 from holdfast.discovery.kinds import KINDS
 from holdfast.discovery.workload import DeclaredWorkload, DiscoveredComponent, program_of
-from holdfast.kube.routes import load_balancer_address
+from holdfast.kube.routes import published_addresses
 
 _OPERATOR_NAME = re.compile(r"(^|[- ])(operator|controller-manager)( |$)")
 _ADD_BY_HAND = "if customers use it, add it to the profile yourself"
@@ -62,7 +62,8 @@ def _exposed_workloads(programs: Sequence[DeclaredWorkload]) -> set[DeclaredWork
     routed = {route.service for route in programs[0].around.routes} if programs else set()
     exposed = set()
     for program in programs:
-        if any(service["metadata"]["name"] in routed or load_balancer_address(service) for service in program.services):
+        services = program.active_services
+        if any(service["metadata"]["name"] in routed or published_addresses(service) for service in services):
             exposed.add(program)
     return exposed
 

@@ -67,10 +67,13 @@ def _fixer_for(installation: DiscoveredComponent, finding: Finding) -> Fixer:
     """Return a Fixer for the workload and container that the finding is about."""
     workload = _workload_of(installation, finding)
     containers = {container["name"]: container for container in workload.containers}
+    container = containers.get(installation.entry.get("container"), workload.containers[0])
+    if installation.section == "workloads":  # its findings are about the container that receives the requests
+        container = workload.container_with_port(installation.entry.get("port", 0)) or container
     return Fixer(
         finding,
         workload,
-        containers.get(installation.entry.get("container"), workload.containers[0]),
+        container,
         is_application=installation.section == "workloads",
         health_page=installation.entry.get(_HEALTH_PAGE),
     )

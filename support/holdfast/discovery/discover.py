@@ -21,6 +21,7 @@ from holdfast.discovery.hints import hint, pattern
 from holdfast.discovery.kinds import KINDS
 from holdfast.discovery.namespace import Namespace, read_namespace
 from holdfast.discovery.uses import with_uses
+from holdfast.discovery.web_workloads import describe_store_proxy
 from holdfast.discovery.workers import with_workers
 from holdfast.discovery.workload import DeclaredWorkload, DiscoveredComponent, program_of, workloads
 from holdfast.findings.printing import finding_report_lines
@@ -174,15 +175,20 @@ def classify_workloads(snapshot: Namespace, all_workloads: Sequence[DeclaredWork
     stores += [("auxiliary", component) for component in auxiliary.values()]
     programs = [program for program in programs if program not in auxiliary]
     sites = [("program", component) for component in web.websites(snapshot, programs)]
+    proxies: dict[DeclaredWorkload, DiscoveredComponent] = {}
+    for _, store in stores:
+        proxies |= {proxy: describe_store_proxy(proxy, store.name) for proxy in store.proxies}
     by_name: dict[str, DiscoveredComponent] = {}
-    for suffix, component in (*sites, *stores):
+    for suffix, component in (*sites, *stores, *(("proxy", proxy) for proxy in proxies.values())):
         name = component.name
         while name in by_name:
             name = f"{name} {suffix}"
         by_name[name] = replace(component, name=name, risks=with_fixes(component, component.findings))
     components = list(by_name.values())
     backends = components[len(sites) :]
-    frontends = with_uses(components[: len(sites)], [store for store in backends if store.section], all_workloads)
+    frontends = with_uses(
+        components[: len(sites)], [store for store in backends if store.section in KINDS], all_workloads
+    )
     return with_workers([*backends, *frontends], programs)
 
 

@@ -36,7 +36,7 @@ outside:
   # Names of variables and keys whose values are never read.
   secrets: (?i)pass(word|wd|\b|_)|pwd|secret|token|auth(\b|_)|_key\b
   # Names of variables and Services that mention a store, but are not one.
-  others: (?i)sentinel|exporter|admin|metrics|insight|commander|postgrest
+  others: (?i)memcache|sentinel|exporter|admin|metrics|insight|commander|postgrest
   # Keys beside a host whose values name the technology.
   engines: [engine, adapter, driver, connection, type, client, dialect, vendor]
   # Found in a host: the reader endpoints of Aurora and ElastiCache, and ElastiCache in Cluster mode.
@@ -45,14 +45,34 @@ outside:
   for_reads: (?i)(^|[_-])(ro|read|reader|read_?only|replicas?|slave|standby)([_-]|$)
   # DNS labels that are too generic to name a store after.
   roles: master|primary|replica|clustercfg
-  # Variables that usually hold a whole address.
-  urls: (.*_)?(DATABASE|DB|POSTGRES(QL)?|PG|REDIS|VALKEY|CACHE|DATASOURCE)_?(URL|URI|DSN|HOST)
+  # The end of the name of a variable that holds an address.
+  addresses: (?i)(url|uri|dsn|host(name)?|addr(ess)?|server|endpoint|broker|conn(ection)?(_?string)?)(e?s)?$
+  # Words in such a name -> the sections of a profile that may have the store. The first match wins.
+  address_words:
+    '(?i)postg(res|is)|pgsql|(?<![a-z])pg': [postgres]
+    '(?i)mysql|mariadb': [mysql]
+    '(?i)mongo': [mongodb]
+    '(?i)redis|valkey': [redis]
+    '(?i)rabbit|amqp': [rabbitmq]
+    '(?i)kafka': [kafka]
+    '(?i)cache': [redis]
+    '(?i)database|datasource|(?<![a-z])(db|sql|jdbc)': [postgres, mysql, mongodb]
 
 web:
   # Names of ports that do not serve pages to customers.
   no_pages: metric|prom|stats|monitor|telemetry|admin|mgmt|management|health|debug|pprof|probe|webhook|grpc|h2c
   pages: http|web|www|^ui$
   usual_ports: [80, 3000, 8000, 8080]
+  # Names of workloads and ports.
+  websockets: 'web-?sockets?|(^|[- /])wss?( |$)'
+  # These are matched against "<image name> <container name>". First, programs that only forward requests.
+  proxies: '^(haproxy|envoy|traefik|varnish|kong|apisix|krakend|anubis|pomerium|\S+-proxy)\s'
+  # Programs that may forward requests, or serve files.
+  servers: '(^|\s|-)(nginx(-unprivileged)?|openresty|caddy|httpd)(\s|$)'
+  # Containers beside a web server that are not the application.
+  sidecars: exporter|metrics|reload|sync|sidecar|agent|fluent|promtail|filebeat|vector|logs?\b|logrotate|cron|certbot|busybox|worker|redis|valkey|memcached
+  # Programs that applications report to, outside of customers' requests.
+  telemetry: otel|opentelemetry|jaeger|zipkin|tempo\b|loki|alloy|statsd|pushgateway|apm-server
 
 workers:
   # Job queue -> the pattern of its worker's command.
@@ -69,6 +89,7 @@ workers:
     Delayed Job: 'jobs:work\b'
     Laravel: 'artisan\s+(queue:(work|listen)|horizon)'
     Symfony Messenger: 'messenger:consume'
+    background jobs: '\b(background|job|task|queue)s?[-_](worker|processor|runner)\b'
   # A workload is a worker if its name, image, container or command matches `names`, but not `others`.
   names: '(?<![a-z])(?<!--)(workers?|consumers?|sidekiq|celery(worker)?)(?![a-z])'
   others: 'beat|flower|scheduler|exporter|cron|gunicorn|uvicorn|nginx'

@@ -13,6 +13,7 @@ from holdfast.base.waiting import Deadline
 from holdfast.discovery.hints import is_role_label
 from holdfast.kube import ApiError, Cluster, Forbidden, Json, NotFound, Unreachable
 from holdfast.kube.kinds import kind_of
+from holdfast.kube.lookups import try_list
 from holdfast.kube.routes import Route, routes_in
 from holdfast.kube.snapshot import LabelIndex, SelectorIndex
 from holdfast.profiles.stores import KINDS
@@ -75,6 +76,15 @@ class Namespace:
         except (Forbidden, NotFound):
             return {}
         return {body["metadata"]["name"]: list(body.get("data") or {}) for body in secrets}
+
+    @cached_property
+    def controller_namespace(self) -> str:
+        """The namespace of any ingress controller that listens on host ports, or "" if none is found.
+
+        This lists the pods of the whole cluster, so it is meant only for small, local ones.
+        """
+        pods = try_list(self.cluster, "pods") if self.cluster else None
+        return next((pod["metadata"]["namespace"] for pod in pods or () if is_ingress_pod(pod)), "")
 
     @cached_property
     def routes(self) -> list[Route]:

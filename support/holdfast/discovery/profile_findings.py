@@ -79,14 +79,18 @@ def components_by_entry(
 ) -> dict[str, DiscoveredComponent]:
     """Return the discovered component for each entry in the profile's `cluster.namespace`, by entry name.
 
-    This adds the profile's workloads that discovery has missed, such as a website's workload behind a proxy.
+    This adds the profile's workloads that discovery has missed, or has not taken for a website's.
     """
     by_workload = _index_by_workload(components)
     local = profile.entries_in(profile.cluster.namespace)
+    served: set[str] = set()
+    for component in components:
+        if component.section == "web":
+            served.update(component.entry["workloads"])
     unrouted_containers: dict[tuple[str, str], str] = {}
     for site in profile.web.values():
         for server in filter(None, map(local.get, site.workloads)):
-            if server.name not in by_workload:
+            if server.name not in by_workload or by_workload[server.name].name not in served:
                 unrouted_containers[server.kind, server.name] = server.container
     if unrouted_containers:
         for workload in workloads(namespace):

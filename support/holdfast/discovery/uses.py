@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import cache
 
-from holdfast.discovery.hints import pattern
+from holdfast.discovery.hints import hint, pattern
 from holdfast.discovery.sources import Sources
 from holdfast.discovery.workload import DeclaredWorkload, DiscoveredComponent
 from holdfast.kube import Cluster, Forbidden, NotFound
@@ -24,6 +24,8 @@ _NON_HOST_VARIABLE = re.compile(
 _USES_COMMENT = "the website's pods refer to these stores' Services or Secrets; a scenario crashes each store"
 _EXTERNAL_USES_COMMENT = "the website's pods refer to these stores; to test an external one, set its `fail_over`"
 _UNREAD_ADDRESS = "the address in {}, which is in a Secret. If the store is outside the cluster, add it with `external`"
+_GUESSED_USES_COMMENT = "a guess for {}, by the name of {} in a Secret; a scenario crashes each store"
+_UNUSED_STORES = "whether it uses {}: its settings do not say so, but some are in a Secret. If so, add that to `uses`"
 _ELSEWHERE = (
     "the Service {1} in the namespace {0}, which its settings name. To test it, copy its entry from "
     "`holdfast discover --namespace {0}`, add `namespace: {0}`, and list it under `uses`"
@@ -40,7 +42,7 @@ def with_uses(
     """Return the components, with a `uses` key added to each website that appears to depend on a store."""
     by_service: dict[str, list[DeclaredWorkload]] = {}
     for workload in all_workloads:
-        for service in workload.services:
+        for service in workload.active_services:
             by_service.setdefault(service["metadata"]["name"], []).append(workload)
     store_by_identifier: dict[str, str] = {}
     for store in stores:
@@ -48,8 +50,8 @@ def with_uses(
     covers = {component.name: component.covers for component in components}
     references_of = cache(referenced_names)
 
-    def find_used_stores(servers: Sequence[DeclaredWorkload]) -> list[str]:
-        """Return the names of the stores that these workloads refer to, directly or through other workloads."""
+    def follow_references(servers: Sequence[DeclaredWorkload]) -> tuple[set[str], list[DeclaredWorkload]]:
+        """Return the stores that these workloads refer to, directly or not, and the workloads on the way to them."""
         queue: list[DeclaredWorkload] = []
         for server in servers:
             queue += server.parts
@@ -57,31 +59,72 @@ def with_uses(
         names: set[str] = set()
         for workload in queue:  # it grows during the loop
             names.update(store.name for store in stores if workload in store.clients)
-            for reference in references_of(workload):
+            for reference in sorted(references_of(workload)):
                 if reference in store_by_identifier:
                     names.add(store_by_identifier[reference])
                 else:
                     called = set(by_service.get(reference, ())) - visited
                     visited |= called
                     queue += called
-        return sorted(names)
+        return names, queue
 
     def add_uses(site: DiscoveredComponent) -> DiscoveredComponent:
-        """Return the website with its `uses` key, or with a note if a store's address is hidden in a Secret."""
+        """Return the website with its `uses` key, and with notes on what its settings do not show."""
         servers: list[DeclaredWorkload] = []
         for name in site.entry["workloads"]:
             servers.extend(covers.get(name, ()))
-        if elsewhere := sorted(set(_services_elsewhere(servers))):
-            site = replace(site, unseen=[*site.unseen, *(_ELSEWHERE.format(*service) for service in elsewhere)])
-        uses = find_used_stores(servers) if stores else []
-        if not uses:
-            hidden = sorted(set(_secret_address_variables(servers)))
-            return replace(site, unseen=[*site.unseen, _UNREAD_ADDRESS.format(", ".join(hidden))]) if hidden else site
+        notes = [_ELSEWHERE.format(*service) for service in sorted(set(_services_elsewhere(servers)))]
+        used, callers = follow_references(servers) if stores else (set(), servers)
+        guessed, unread = _guess_stores(callers, stores, used)
+        if unread:
+            notes.append(_UNREAD_ADDRESS.format(", ".join(unread)))
+        uses = sorted({*used, *guessed})
         has_external = any("external" in store.entry for store in stores if store.name in uses)
         comment = _EXTERNAL_USES_COMMENT if has_external else _USES_COMMENT
-        return replace(site, entry={**site.entry, "uses": uses}, comments={**site.comments, "uses": comment})
+        if guessed:
+            comment = _GUESSED_USES_COMMENT.format(" and ".join(guessed), " and ".join(guessed.values()))
+        entry = {**site.entry, "uses": uses} if uses else site.entry
+        return replace(site, entry=entry, comments={**site.comments, "uses": comment}, unseen=[*site.unseen, *notes])
 
-    return [add_uses(component) if component.section == "web" else component for component in components]
+    components = [add_uses(component) if component.section == "web" else component for component in components]
+    unused = [store.name for store in stores]
+    for component in components:
+        unused = [name for name in unused if name not in component.entry.get("uses", ())]
+
+    def add_unused(site: DiscoveredComponent) -> DiscoveredComponent:
+        """Return the website with a note on the stores that no website names, if a Secret may hide its use of them."""
+        if not any(_has_secret_settings(covers[name][0]) for name in site.entry["workloads"]):
+            return site
+        note = _UNUSED_STORES.format(" or ".join(unused))
+        uses = site.entry.get("uses", [])
+        comment = f"{site.comments['uses']}. Check {note}" if uses else f"check {note}"
+        entry, comments = {**site.entry, "uses": uses}, {**site.comments, "uses": comment}
+        return replace(site, entry=entry, comments=comments, unseen=[*site.unseen, note])
+
+    return [add_unused(component) if unused and component.section == "web" else component for component in components]
+
+
+def _guess_stores(
+    workloads: Sequence[DeclaredWorkload], stores: Sequence[DiscoveredComponent], used: Collection[str]
+) -> tuple[dict[str, str], list[str]]:
+    """Match the variables that take an address from a Secret, such as REDIS_URL, with the only store of their kind.
+
+    Return the variable for each guessed store, and the variables without a match. `used` needs no guess.
+    """
+    guessed: dict[str, str] = {}
+    unread: list[str] = []
+    for variable in sorted(set(_secret_variables(workloads))):
+        if not pattern("outside.addresses").search(variable) or pattern("outside.others").search(variable):
+            continue
+        sections = _sections_for(variable)
+        candidates = [store.name for store in stores if store.section in sections]
+        if not sections or any(name in used for name in candidates):
+            continue
+        if len(candidates) == 1:
+            guessed.setdefault(candidates[0], variable)
+        else:
+            unread.append(variable)
+    return guessed, unread
 
 
 def _store_identifiers(store: DiscoveredComponent) -> Iterator[str]:
@@ -98,11 +141,30 @@ def _store_identifiers(store: DiscoveredComponent) -> Iterator[str]:
             yield f"secret {reference.partition('/')[0]}"
 
 
-def _secret_address_variables(workloads: Sequence[DeclaredWorkload]) -> Iterator[str]:
-    """Yield the names of the environment variables that take a store's address from a Secret."""
+def _sections_for(variable: str) -> Sequence[str]:
+    """Return the sections of a profile that may have the store that a variable is named after."""
+    table: Mapping[str, Sequence[str]] = hint("outside.address_words")
+    return next((sections for words, sections in table.items() if re.search(words, variable)), ())
+
+
+def _secret_variables(workloads: Sequence[DeclaredWorkload]) -> Iterator[str]:
+    """Yield the names of the environment variables that come from a Secret."""
     for workload in workloads:
         for container in workload.containers:
-            yield from filter(pattern("outside.urls").fullmatch, workload.sources(container).secrets)
+            yield from workload.sources(container).secrets
+
+
+def _has_secret_settings(workload: DeclaredWorkload) -> bool:
+    """Return whether a Secret gives the workload more than passwords: other variables, or files."""
+    if not all(map(pattern("outside.secrets").search, _secret_variables([workload]))):
+        return True
+    for container in workload.containers:
+        if any("secretRef" in source for source in container.get("envFrom", [])):
+            return True
+    for volume in workload.template.get("volumes", []):
+        if any("secret" in source for source in volume.get("projected", {}).get("sources") or [volume]):
+            return True
+    return False
 
 
 def _services_elsewhere(workloads: Sequence[DeclaredWorkload]) -> Iterator[tuple[str, str]]:

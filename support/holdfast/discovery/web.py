@@ -4,136 +4,218 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
-from typing import Any
-
-from pydantic import ValidationError
 
 from holdfast.base.hosts import bracket_ipv6, is_ip_address
-from holdfast.discovery.hints import hint, pattern
+from holdfast.discovery.backends import Backend, Backends, Chain
 from holdfast.discovery.namespace import Namespace
+from holdfast.discovery.web_ports import http_probe, is_grpc, is_websocket, service_port
+from holdfast.discovery.web_workloads import describe_grpc_server, describe_server
+from holdfast.discovery.workers import is_worker
 from holdfast.discovery.workload import DeclaredWorkload, DiscoveredComponent, merge_workloads
 from holdfast.findings import rules
-from holdfast.findings.finding import Finding
-from holdfast.kube import Json
 from holdfast.kube.balancers import bypass_phrase, describe_balancer, describe_bypassed_balancer
-from holdfast.kube.routes import Route, load_balancer_address
-from holdfast.profiles.workload import Autoscaler
+from holdfast.kube.routes import Route, has_path_prefix, load_balancer_address, published_addresses, routes_for_request
 
 _URL_COMMENT = "add `contains` with some text from the page; otherwise an error page with status 200 may pass"
 _PAGE_COMMENT = "only this path is routed here; if it is not a page, use a page below it, or set `status`"
+_PROBE_COMMENT = "the page of its probe; a page that customers use tests more"
 _BYPASS_NOTE = "requests from inside the cluster {}; set `from_outside` in the profile to test the public route too"
-
-Port = tuple[Json, Json]  # a Service, and one of its ports
+_CALLED_DOUBT = "the settings also name {}: if this page is forwarded to one, add it last; list the others in `uses`"
+_PAGE_NOTE = "whether {} responds with status 200. If it does not, set `page` or `status`"
+_SERVER_DOUBT = "the configuration of {} was not found: if it forwards this page to {}, add that as the last workload"
 
 
 @dataclass(frozen=True, slots=True)
 class _Site:
-    """A discovered website: the page to request, and the Services that receive the request."""
+    """A discovered website: where requests enter, and the backends that they pass."""
 
     name: str
-    entry: Mapping[str, Any]
-    backends: Sequence[Port]
+    entry: Mapping[str, str]
+    chain: Chain
+    route: Route | None = None  # None unless `entry` has the route's URL
     comment: str = ""
     risks: Sequence[str] = ()
     bypass: str = ""  # completes "requests from inside the cluster ...", where they do not pass a load balancer
+    host: str = ""  # that customers ask for, if it is known
+    routed_path: str = "/"  # where customers find the Service whose URL is in `entry`
+
+    @property
+    def public_path(self) -> str:
+        """The path at which customers reach the application."""
+        return self.routed_path if self.chain.path == "/" else self.chain.path
 
 
 def websites(namespace: Namespace, programs: Sequence[DeclaredWorkload]) -> Iterator[DiscoveredComponent]:
     """Yield the websites that these workloads serve, followed by their workloads and any gRPC servers."""
-    by_service: dict[str, list[DeclaredWorkload]] = {}
-    for workload in programs:
-        for service in workload.services:
-            by_service.setdefault(service["metadata"]["name"], []).append(workload)
-    public = [*_routed_sites(namespace, by_service), *_load_balancer_sites(namespace, by_service)]
+    backends = Backends(namespace, programs)
+    public = [*_routed_sites(namespace, backends), *_load_balancer_sites(namespace, backends)]
+    sites = _one_site_per_application(namespace, backends, public) or _internal_sites(namespace, backends)
     described: dict[str, DiscoveredComponent] = {}
-    for site in public or _internal_sites(namespace, by_service):
-        remaining: list[DeclaredWorkload] = []
-        for service, _ in site.backends:
-            remaining += by_service[service["metadata"]["name"]]
-        remaining = list(dict.fromkeys(remaining))
-        names = []
-        while remaining:  # workloads of the same kind share one entry
-            group = merge_workloads(remaining)
-            remaining = [workload for workload in remaining[1:] if workload not in group.others]
-            name = site.backends[0][0]["metadata"]["name"] if group.others else group.name
-            names.append(name)
-            ports = [(service, port) for service, port in site.backends if service in group.services]
-            described.setdefault(name, replace(_describe_web_workload(group, ports), name=name))
-        yield _describe_website(site, names, described[names[0]].entry)
+    served: set[DeclaredWorkload] = set()
+    for site in sites:
+        served |= _workloads_of(site.chain)
+    unserved = [backend for backend in backends.serving_pages() if served.isdisjoint(backend.workloads)]
+    for site in sites:
+        last = site.chain.hops[-1][0]
+        if site.public_path != "/" and is_websocket(last.workloads[0], last.port):
+            _describe_hop(site.chain.hops[-1], described, "which seems to serve only WebSockets")
+            continue
+        names: list[str] = []
+        for hop in site.chain.hops:
+            names += _describe_hop(hop, described)
+        called: list[str] = []
+        for backend in site.chain.called:
+            if served.isdisjoint(backend.workloads):
+                called += _describe_hop([backend], described, "which the website calls")
+        doubt = site.chain.doubt
+        if called:
+            doubt = _CALLED_DOUBT.format(", ".join(called))
+        elif unserved and not doubt and backends.may_be_proxy(last):
+            candidates = dict.fromkeys(backend.workloads[0].name for backend in unserved)
+            doubt = _SERVER_DOUBT.format(names[-1], " or ".join(candidates))
+        yield _describe_website(site, list(dict.fromkeys(names)), doubt)
     yield from described.values()
     covered: set[str] = set()
     for component in described.values():
-        for workload in component.covers:
-            covered.update(workload.names)
-    yield from filter(
-        None, (_describe_grpc_workload(workload) for workload in programs if workload.name not in covered)
-    )
+        covered.update(component.covers[0].names)
+    yield from filter(None, (describe_grpc_server(workload) for workload in programs if workload.name not in covered))
 
 
 def unresolved_route_notes(namespace: Namespace, components: Sequence[DiscoveredComponent]) -> list[str]:
     """Return a note for each route whose Service leads to none of the discovered components."""
-    known: set[str] = set()
+    by_service: dict[str, list[DeclaredWorkload]] = {}
     for component in components:
         for workload in component.covers:
-            known.update(service["metadata"]["name"] for service in workload.services)
-    unresolved = (route for route in namespace.routes if route.service not in known)
-    notes = (f"which workload is behind the Service {route.service} of {route.source}" for route in unresolved)
+            for service in workload.active_services:
+                by_service.setdefault(service["metadata"]["name"], []).append(workload)
+    services, notes = namespace.index("services").by_name, []
+    for route in namespace.routes:
+        workloads = by_service.get(route.service, ())
+        if not any(workload.receives(service_port(services[route.service], route.port)) for workload in workloads):
+            notes.append(f"which workload is behind the Service {route.service} of {route.source}")
     return list(dict.fromkeys(notes))
 
 
-def _describe_website(site: _Site, names: Sequence[str], server: Mapping[str, Any]) -> DiscoveredComponent:
-    """Build a website's profile entry. `names` are its workloads, and `server` is the entry of the first."""
-    entry, comments = dict(site.entry), {"url": site.comment or _URL_COMMENT}
-    if page := entry.get("page"):
-        health_path = server.get("health", "") if "health_port" not in server else ""
-        if page.endswith("/") and health_path.startswith(page):
-            entry["page"] = health_path
-        comments["page"] = _PAGE_COMMENT
+def _describe_hop(hop: Sequence[Backend], described: dict[str, DiscoveredComponent], role: str = "") -> list[str]:
+    """Add the entries of the workloads behind these backends to `described`, and return their names."""
+    remaining: list[DeclaredWorkload] = []
+    for backend in hop:
+        remaining += backend.workloads
+    remaining = list(dict.fromkeys(remaining))
+    names = []
+    while remaining:  # workloads of the same kind share one entry
+        group = merge_workloads(remaining)
+        remaining = [workload for workload in remaining[1:] if workload not in group.others]
+        name = hop[0].name if group.others else group.name
+        names.append(name)
+        if name not in described:
+            members = {workload.name for workload in group.parts}
+            own = [backend for backend in hop if any(workload.name in members for workload in backend.workloads)]
+            server = describe_server(group, own)
+            what = f"{server.what}, {role}; no shipped scenario tests it yet" if role else server.what
+            described[name] = replace(server, name=name, what=what, risks=() if role else server.risks)
+    return names
+
+
+def _describe_website(site: _Site, names: Sequence[str], doubt: str) -> DiscoveredComponent:
+    """Build a website's profile entry. `names` are its workloads, and `doubt` says why they may be the wrong ones."""
+    entry, (page, page_comment) = dict(site.entry), _page(site)
+    if page != "/":
+        entry["page"] = page
+    comments = {"url": site.comment or _URL_COMMENT, "page": page_comment, "workloads": doubt}
     summary = f"a website at {entry['url']}{entry.get('page', '')}, served by {', '.join(names)}"
-    notes = [_BYPASS_NOTE.format(site.bypass)] if site.bypass else []
+    notes = [f"whether its `workloads` are right; {doubt}"] if doubt else []
+    if page != "/" and page_comment == _PAGE_COMMENT:
+        notes.append(_PAGE_NOTE.format(page))
+    if site.bypass:
+        notes.append(_BYPASS_NOTE.format(site.bypass))
     return DiscoveredComponent(
         "web", site.name, summary, {**entry, "workloads": list(names)}, site.risks, notes, comments
     )
 
 
-def _routed_sites(namespace: Namespace, by_service: Mapping[str, Sequence[DeclaredWorkload]]) -> Iterator[_Site]:
-    """Yield a website for each backend of each routed host, because a page tests only the workload that serves it."""
-    services, paths = namespace.index("services").by_name, dict[tuple[str, str], list[Route]]()
+def _page(site: _Site) -> tuple[str, str]:
+    """Return the path to request, and a comment on it. Below the root, only a probe's page is known to exist."""
+    chain, last = site.chain, site.chain.hops[-1][0]
+    health_path, health_port = http_probe(last.workloads[0], last.target)
+    page = chain.public_path_of(health_path) if health_port == last.target else ""
+    if page and site.public_path != "/" and has_path_prefix(page.partition("?")[0], site.public_path):
+        return page, _PROBE_COMMENT
+    return chain.path, _PAGE_COMMENT
 
-    def rank(route: Route) -> tuple[bool, bool, int, bool]:
+
+def _workloads_of(chain: Chain) -> set[DeclaredWorkload]:
+    workloads: set[DeclaredWorkload] = set()
+    for hop in chain.hops:
+        for backend in hop:
+            workloads.update(backend.workloads)
+    return workloads
+
+
+def _one_site_per_application(namespace: Namespace, backends: Backends, entrances: Sequence[_Site]) -> list[_Site]:
+    """Follow these sites through their proxies, and keep one path for each application of each host.
+
+    A page tests only the workloads that serve it, so each application needs a website of its own.
+    """
+    candidates: list[_Site] = []
+    for entrance in entrances:
+        for chain in backends.follow(entrance.chain, entrance.host):
+            route = entrance.route
+            is_added_by_proxy = chain.path != entrance.chain.path
+            if (
+                route
+                and is_added_by_proxy
+                and route not in routes_for_request(namespace.routes, route.host, chain.path)
+            ):
+                continue  # another route takes this path before it reaches the proxy
+            candidates.append(replace(entrance, chain=chain))
+
+    def rank(site: _Site) -> tuple[bool, bool, int]:
         """Return a sort key that prefers the root, then a path that contains the health page, then the shortest."""
-        workload = by_service[route.service][0]
-        health = _http_probe(workload, workload.target(_route_port(services[route.service], route)))[0]
-        return route.path != "/", not health.startswith(route.path), len(route.path), not route.secure
+        return site.public_path != "/", _page(site)[1] != _PROBE_COMMENT, len(site.public_path)
 
-    for route in sorted((route for route in namespace.routes if route.service in by_service), key=rank):
-        if not _is_grpc(by_service[route.service][0], _route_port(services[route.service], route)):
-            paths.setdefault((route.host, route.path), []).append(route)
-    covered: dict[str, list[set[str]]] = {}
-    for (host, path), routes in paths.items():
-        first, names = routes[0], {route.service: route for route in routes}
-        if any(names.keys() <= known for known in covered.setdefault(host, [])):
+    covered: dict[tuple[str, str], list[set[DeclaredWorkload]]] = {}
+    sites: list[_Site] = []
+    for site in sorted(candidates, key=rank):
+        applications, last = site.chain.last_workloads, site.chain.hops[-1][0]
+        known = covered.setdefault((site.host, "" if site.host else site.name), [])
+        if any(applications <= others for others in known) or is_grpc(last.workloads[0], last.port):
             continue
-        covered[host].append(set(names))
-        backends = [(services[name], _route_port(services[name], route)) for name, route in names.items()]
-        risks: list[Finding] = []
-        if first.kind == "Ingress":
-            risks.extend(rules.detect_unserved_ingress(first.body, namespace.classes, namespace.controllers))
-        suffix = ""
-        if len(covered[host]) > 1:
-            suffix = " " + (path.strip("/").replace("/", " ") or first.service)
-        reachable = first.address or namespace.entrance or first.kind != "Ingress"
-        public = host or first.address
-        if public and "*" not in public and reachable:
-            entry = _public_url_entry(first)
-            if path != "/":
-                entry["page"] = path
-            yield _Site(public + suffix, entry, backends, "", risks, _describe_bypass(namespace, first))
+        name = site.name
+        if known:
+            name += " " + (site.public_path.strip("/").replace("/", " ") or last.name)
+        known.append(applications)
+        sites.append(replace(site, name=name if site.route else _site_name(name)))
+    return sites
+
+
+def _site_name(name: str) -> str:
+    """Return a website's name, which must differ from that of the Service or workload that it is named after."""
+    return f"{name} pages" if name.endswith("site") else f"{name} site"
+
+
+def _routed_sites(namespace: Namespace, backends: Backends) -> Iterator[_Site]:
+    """Yield a site for each host and path that a route leads to a workload."""
+    by_path: dict[tuple[str, str], list[tuple[Route, Backend]]] = {}
+    for route in sorted(namespace.routes, key=lambda route: not route.secure):
+        backend = backends.at(route.service, route.port)
+        if backend and not is_grpc(backend.workloads[0], backend.port):
+            by_path.setdefault((route.host, route.path), []).append((route, backend))
+    for (host, path), targets in by_path.items():
+        route, hop = targets[0][0], list({backend.name: backend for _, backend in targets}.values())
+        risks = []
+        if route.kind == "Ingress":
+            risks = list(rules.detect_unserved_ingress(route.body, namespace.classes, namespace.controllers))
+        if entry := _public_entry(namespace, route):
+            is_exact = all(route.is_exact for route, _ in targets)
+            chain = Chain(path, [hop], is_exact=is_exact, replacement=route.replacement)
+            bypass = _describe_bypass(namespace, route)
+            yield _Site(host or route.address, entry, chain, route, "", risks, bypass, host or route.address)
         else:  # the route's address is unknown, so requests go to the Service
-            comment = f"customers come through {first.source}: set `url` and `address` to match it"
-            name = f"{first.body['metadata']['name']}{suffix} site"
-            bypass = bypass_phrase(describe_balancer((), [first]))
-            yield _Site(name, _service_url_entry(*backends[0]), backends, comment, risks, bypass)
+            comment = f"customers come through {route.source}: set `url` and `address` to match it"
+            bypass = bypass_phrase(describe_balancer((), [route]))
+            name, chain = route.body["metadata"]["name"], Chain("/", [hop])
+            yield _Site(name, _service_entry(hop[0]), chain, None, comment, risks, bypass, host, routed_path=path)
 
 
 def _describe_bypass(namespace: Namespace, route: Route) -> str:
@@ -148,226 +230,57 @@ def _describe_bypass(namespace: Namespace, route: Route) -> str:
     return f"may skip {describe_balancer((), [route])}"
 
 
-def _public_url_entry(route: Route) -> dict[str, str]:
-    """Return the profile's `url` for a route, and its `address` if the route has both a host name and an address."""
+def _public_entry(namespace: Namespace, route: Route) -> dict[str, str]:
+    """Return the profile keys with which the observer takes this route, or {} if it cannot."""
+    host = route.host or bracket_ipv6(route.address)
+    if "*" in host or not ("." in host or is_ip_address(host)):  # in a profile, a host without a dot is a Service
+        return {}
     port = f":{route.public_port}" if route.public_port else ""
-    scheme = "https" if route.secure else "http"
-    entry = {"url": f"{scheme}://{route.host or bracket_ipv6(route.address)}{port}"}
-    if route.host and route.address:
-        entry["address"] = bracket_ipv6(route.address) + port
-    return entry
+    entry = {"url": f"{'https' if route.secure else 'http'}://{host}{port}"}
+    if route.address:
+        return entry | ({"address": bracket_ipv6(route.address) + port} if route.host else {})
+    if route.published:  # only on the host's loopback, which leads to a controller on the nodes
+        has_controller = route.kind == "Ingress" and namespace.controller_namespace
+        return entry | {"entrance": namespace.controller_namespace} if has_controller else {}
+    return entry if namespace.entrance or route.kind != "Ingress" else {}
 
 
-def _load_balancer_sites(namespace: Namespace, by_service: Mapping[str, Sequence[DeclaredWorkload]]) -> Iterator[_Site]:
-    """Yield a website for each HTTP Service with a load balancer, unless a route already covers it."""
-    taken = {route.address for route in namespace.routes} | {route.service for route in namespace.routes}
-    for service, port in _http_ports(namespace, by_service):
-        name, address = service["metadata"]["name"], load_balancer_address(service)
-        if address and taken.isdisjoint((name, address)):
-            yield _Site(
-                f"{name} site",
-                _service_url_entry(service, port, bracket_ipv6(address)),
-                [(service, port)],
-                bypass=bypass_phrase(describe_bypassed_balancer([service], [address])),
-            )
+def _load_balancer_sites(namespace: Namespace, backends: Backends) -> Iterator[_Site]:
+    """Yield a site for each HTTP Service with a load balancer, unless a route already covers it."""
+    taken: set[str] = set()
+    for route in namespace.routes:
+        taken.update(route.published, [route.service])
+    for backend in backends.serving_pages():
+        published, address = published_addresses(backend.service), load_balancer_address(backend.service)
+        # On a local cluster all load balancers have the same address, but only the controller's has its ports.
+        is_shared_address = not address and backend.port["port"] not in (80, 443)
+        if published and taken.isdisjoint([backend.name] if is_shared_address else [backend.name, *published]):
+            bypass = bypass_phrase(describe_bypassed_balancer([backend.service], [address]))
+            entry = _service_entry(backend, bracket_ipv6(address))
+            yield _Site(backend.name, entry, Chain("/", [[backend]]), bypass=bypass)
 
 
-def _internal_sites(namespace: Namespace, by_service: Mapping[str, Sequence[DeclaredWorkload]]) -> Iterator[_Site]:
-    """Yield one website for each workload that only a cluster-internal HTTP Service exposes."""
+def _internal_sites(namespace: Namespace, backends: Backends) -> list[_Site]:
+    """Return a site for each workload with an HTTP Service, except for workers and those behind another's proxy."""
+    serving = backends.serving_pages()
     covered: set[DeclaredWorkload] = set()
-    for service, port in _http_ports(namespace, by_service):
-        name = service["metadata"]["name"]
-        workloads = by_service[name]
-        if not covered.issuperset(workloads):
-            covered.update(workloads)
-            site_name = name if len(workloads) > 1 else workloads[0].name
-            yield _Site(f"{site_name} site", _service_url_entry(service, port), [(service, port)])
+    entrances: list[_Site] = []
+    for backend in [backend for backend in serving if not all(map(is_worker, backend.workloads))] or serving:
+        if not covered.issuperset(backend.workloads):
+            covered.update(backend.workloads)
+            name = backend.name if len(backend.workloads) > 1 else backend.workloads[0].name
+            entrances.append(_Site(name, _service_entry(backend), Chain("/", [[backend]])))
+    sites = _one_site_per_application(namespace, backends, entrances)
+    behind_proxy: set[DeclaredWorkload] = set()
+    for site in sites:
+        behind_proxy |= _workloads_of(replace(site.chain, hops=site.chain.hops[1:]))
+    return [site for site in sites if not behind_proxy.issuperset(site.chain.hops[0][0].workloads)] or sites
 
 
-def _http_ports(namespace: Namespace, by_service: Mapping[str, Sequence[DeclaredWorkload]]) -> Iterator[Port]:
-    """Yield each Service with its first HTTP port, those with the most workloads first and headless ones last."""
-    services = [body for body in namespace.all("services") if body["metadata"]["name"] in by_service]
-    for service in sorted(services, key=lambda body: (_is_headless(body), -len(by_service[body["metadata"]["name"]]))):
-        workload, ports = by_service[service["metadata"]["name"]][0], service["spec"].get("ports", [])
-        pages = [port for port in ports if _serves_pages(workload, port)]
-        # A workload with volumes and another protocol is a store, whose HTTP port is for administrators.
-        others = [
-            port
-            for port in ports
-            if port not in pages and not pattern("web.no_pages").search(_port_names(workload, port))
-        ]
-        if pages and not (workload.is_stateful and others):
-            yield service, pages[0]
-
-
-def _is_headless(service: Json) -> bool:
-    return bool(service["spec"].get("clusterIP") == "None")
-
-
-def _service_url_entry(service: Json, port: Json, host: str = "") -> Mapping[str, str]:
+def _service_entry(backend: Backend, host: str = "") -> Mapping[str, str]:
     """Return the profile's `url` for a Service port. `host` replaces the Service's name."""
+    port = backend.port
     secure = port["port"] == 443 or "https" in f"{port.get('name')} {port.get('appProtocol')}"
     number = "" if port["port"] == (443 if secure else 80) else f":{port['port']}"
     scheme = "https" if secure else "http"
-    return {"url": f"{scheme}://{host or service['metadata']['name']}{number}"}
-
-
-def _route_port(service: Json, route: Route) -> Json:
-    """Return the Service port that a route refers to, or else the Service's first port."""
-    ports: Sequence[Json] = service["spec"].get("ports") or [{"port": 80}]
-    for key in ("port", "name", "targetPort"):
-        for port in ports:
-            if port.get(key) == route.port:
-                return port
-    return ports[0]
-
-
-def _port_names(workload: DeclaredWorkload, port: Json) -> str:
-    """Return a Service port's appProtocol and name, and the name of its container port, joined by spaces."""
-    names = [port.get("appProtocol"), port.get("name")]
-    for container in workload.containers:
-        for container_port in container.get("ports", []):
-            if container_port["containerPort"] == workload.target(port):
-                names.append(container_port.get("name"))
-    return " ".join(filter(None, names))
-
-
-def _serves_pages(workload: DeclaredWorkload, port: Json) -> bool:
-    """Return whether a Service port appears to serve web pages, by its name, its number or an HTTP probe on it."""
-    port_names = _port_names(workload, port)
-    if pattern("web.no_pages").search(port_names) or _is_grpc(workload, port):
-        return False
-    if port["port"] in hint("web.usual_ports"):
-        return True
-    target = workload.target(port)
-    _, probe_port = _http_probe(workload, target)
-    return probe_port == target or any(map(pattern("web.pages").search, port_names.split()))
-
-
-def _is_grpc(workload: DeclaredWorkload, port: Json) -> bool:
-    """Return whether a Service port serves gRPC, by its name or a gRPC probe on it."""
-    return "grpc" in _port_names(workload, port) or workload.target(port) == _grpc_probe_port(workload)
-
-
-def _grpc_probe_port(workload: DeclaredWorkload) -> int:
-    """Return the port of the workload's first gRPC probe, or 0 if it has none."""
-    for container in workload.containers:
-        for kind in ("readinessProbe", "livenessProbe"):
-            if "grpc" in container.get(kind, {}):
-                return int(container[kind]["grpc"]["port"])
-    return 0
-
-
-def _http_probe(workload: DeclaredWorkload, port: int) -> tuple[str, int]:
-    """Return the path and port of a plain HTTP probe of the container that has this port, or ("", 0).
-
-    A probe on that same port is preferred.
-    """
-    probes = [
-        _container_with_port(workload, port).get(kind, {}).get("httpGet")
-        for kind in ("readinessProbe", "livenessProbe")
-    ]
-    plain = [probe for probe in probes if probe and probe.get("scheme", "HTTP") == "HTTP"]
-    candidates = [
-        (str(probe.get("path", "/")), workload.target({"port": 0, "targetPort": probe["port"]})) for probe in plain
-    ]
-    return min(candidates, key=lambda probe: probe[1] != port, default=("", 0))
-
-
-def _container_with_port(workload: DeclaredWorkload, port: int) -> Json:
-    """Return the container that declares this port, or else the first container."""
-    for container in workload.containers:
-        if any(declared["containerPort"] == port for declared in container.get("ports", [])):
-            return container
-    return workload.containers[0]
-
-
-def _describe_web_workload(workload: DeclaredWorkload, ports: Sequence[Port]) -> DiscoveredComponent:
-    """Build the profile entry and the findings of a workload that serves a website through these Service ports."""
-    port = workload.target(ports[0][1])
-    container = _container_with_port(workload, port)
-    services = list({service["metadata"]["name"]: service for service, _ in ports}.values())
-    entry = workload.entry(container) | workload.service_entry(port, services) | {"port": port}
-    health_path, health_port = _http_probe(workload, port)
-    if health_path:
-        entry["health"] = health_path
-    if health_port not in (0, port):
-        entry["health_port"] = health_port
-    scaling, comments, autoscaler_findings = _describe_autoscaler(workload)
-    if scaling:
-        entry.pop("replicas", None)
-        entry.update(scaling)
-    findings = [*rules.check_application(workload, container), *autoscaler_findings]
-    for service in services:
-        findings.extend(rules.detect_strangers(workload, service))
-    return DiscoveredComponent(
-        "workloads",
-        workload.name,
-        _summary(workload),
-        entry,
-        findings,
-        comments=comments,
-        covers=[workload],
-        shut_out=workload.policy_warnings(port),
-    )
-
-
-def _describe_grpc_workload(workload: DeclaredWorkload) -> DiscoveredComponent | None:
-    """Build the profile entry of a workload that serves gRPC, or return None if it does not."""
-    for service in workload.cluster_ip_services:
-        for port in service["spec"].get("ports", []):
-            if _is_grpc(workload, port):
-                number = workload.target(port)
-                entry = workload.entry(_container_with_port(workload, number)) | workload.service_entry(
-                    number, [service]
-                )
-                entry |= {"port": number, "grpc": number}
-                summary = f"{_summary(workload)}, which speaks gRPC; only your own features can test it"
-                return DiscoveredComponent("workloads", workload.name, summary, entry, covers=[workload])
-    return None
-
-
-def _summary(workload: DeclaredWorkload) -> str:
-    """Return a phrase such as "a Deployment with 2 replicas"."""
-    kind = f"{len(workload.parts)} {workload.kind}s" if workload.others else f"a {workload.kind}"
-    noun = "replicas" if workload.size > 1 else "replica"
-    return f"{kind} with {workload.size} {noun}"
-
-
-def _describe_autoscaler(workload: DeclaredWorkload) -> tuple[dict[str, Any], Mapping[str, str], Sequence[str]]:
-    """Return the profile keys for the workload's HPA, comments for those keys, and findings about missing metrics."""
-    for body in workload.around.all("horizontalpodautoscalers"):
-        spec, scale_target = body["spec"], body["spec"]["scaleTargetRef"]
-        if scale_target["kind"] != workload.kind or scale_target["name"] not in workload.names:
-            continue
-        if workload.others:
-            return (
-                {"replicas": {"at_least": len(workload.parts)}},
-                {"replicas": "an HPA sets the number of replicas"},
-                [],
-            )
-        name, min_replicas = body["metadata"]["name"], spec.get("minReplicas", 1)
-        metric_targets = {
-            metric["resource"]["name"]: metric["resource"]["target"]
-            for metric in spec.get("metrics", [])
-            if "resource" in metric
-        }
-        values = {
-            "name": name,
-            "min": min_replicas,
-            "max": spec["maxReplicas"],
-            "cpu_percent": metric_targets.get("cpu", {}).get("averageUtilization"),
-            "memory_average": metric_targets.get("memory", {}).get("averageValue"),
-        }
-        findings = list(rules.detect_blind_autoscaler(body))
-        autoscaler = {key: value for key, value in values.items() if value is not None}
-        try:
-            Autoscaler.model_validate(autoscaler)
-        except ValidationError:  # the profile needs targets that this HPA does not use
-            return (
-                {"replicas": {"at_least": min_replicas}},
-                {"replicas": f"the HPA {name} sets the number of replicas"},
-                findings,
-            )
-        return {"autoscaler": autoscaler}, {}, findings
-    return {}, {}, []
+    return {"url": f"{scheme}://{host or backend.name}{number}"}

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
+from functools import cache
 
 from holdfast.discovery.hints import first_matching_name, pattern
 from holdfast.discovery.uses import referenced_names
@@ -17,7 +18,8 @@ def with_workers(
 ) -> list[DiscoveredComponent]:
     """Return the components, followed by the job workers among the remaining workloads in `programs`.
 
-    A website gets a `background` key if it shares a dependency with a worker, or if it is the only website.
+    A worker belongs to the websites that run its image, or else to those that share a Secret or host with it, or else
+    to the only website.
     """
     covered: set[DeclaredWorkload] = set()
     for component in components:
@@ -31,16 +33,19 @@ def with_workers(
                 workers.append(replace(worker, name=f"{worker.name} worker") if worker.name in covers else worker)
     if not workers:
         return list(components)
-    worker_dependencies = {worker.name: _dependencies(worker.covers[0]) for worker in workers}
-    site_count = sum(component.section == "web" for component in components)
+    servers: dict[str, list[DeclaredWorkload]] = {}
+    for site in components:
+        if site.section == "web":
+            servers[site.name] = [covers[name][0] for name in site.entry["workloads"]]
+    workers_by_site: dict[str, list[str]] = {}
+    references_of = cache(referenced_names)
+    for worker in workers:
+        for name in _sites_of(worker.covers[0], servers, references_of):
+            workers_by_site.setdefault(name, []).append(worker.name)
 
     def add_background(site: DiscoveredComponent) -> DiscoveredComponent:
         """Return the website with a `background` key that lists its workers, if it has any."""
-        site_dependencies: set[str] = set()
-        for name in site.entry["workloads"]:
-            for workload in covers[name]:
-                site_dependencies |= _dependencies(workload)
-        names = [name for name, used in worker_dependencies.items() if site_count == 1 or used & site_dependencies]
+        names = workers_by_site.get(site.name)
         if not names:
             return site
         entry = {**site.entry, "background": {"workers": names}}
@@ -50,10 +55,15 @@ def with_workers(
     return [*updated, *workers]
 
 
+def is_worker(workload: DeclaredWorkload) -> bool:
+    """Return whether the workload runs background jobs, by its command or its name."""
+    return any(_detect_worker(workload))
+
+
 def _detect_worker(workload: DeclaredWorkload) -> Iterator[DiscoveredComponent]:
     """Yield a profile entry if the workload is a job worker.
 
-    A worker is recognised by its command or, if it has no Service, by its name.
+    A worker is recognised by its command or, if no Service leads to it, by its name.
     """
     commands = [(container, workload.sources(container).command) for container in workload.containers]
     known = [
@@ -62,7 +72,7 @@ def _detect_worker(workload: DeclaredWorkload) -> Iterator[DiscoveredComponent]:
     container, queue = known[0] if known else (workload.containers[0], "")
     signature = f"{workload.name} {program_of(container)} {workload.sources(container).command}"
     by_name = pattern("workers.names").search(signature) and not pattern("workers.others").search(signature)
-    if queue or (by_name and workload.kind == "Deployment" and not workload.services):
+    if queue or (by_name and workload.kind == "Deployment" and not workload.active_services):
         entry = workload.entry(container)
         for scaler in workload.around.all("horizontalpodautoscalers"):
             target = scaler["spec"]["scaleTargetRef"]
@@ -74,6 +84,19 @@ def _detect_worker(workload: DeclaredWorkload) -> Iterator[DiscoveredComponent]:
         yield DiscoveredComponent("workloads", workload.name, summary, entry, covers=[workload])
 
 
-def _dependencies(workload: DeclaredWorkload) -> set[str]:
-    """Return the image, Secrets and hosts that a workload uses. A website usually shares some with its workers."""
-    return {*referenced_names(workload), *(f"image {container.get('image')}" for container in workload.containers[:1])}
+def _sites_of(
+    worker: DeclaredWorkload,
+    servers: Mapping[str, Sequence[DeclaredWorkload]],
+    references_of: Callable[[DeclaredWorkload], set[str]],
+) -> list[str]:
+    """Return the names of the websites that a worker may work for. `servers` has each website's workloads."""
+    for traits in (_images, references_of):
+        names = [name for name in servers if any(traits(worker) & traits(server) for server in servers[name])]
+        if names:
+            return names
+    return list(servers) if len(servers) == 1 else []
+
+
+def _images(workload: DeclaredWorkload) -> set[str]:
+    """Return the image of the workload's first container."""
+    return {container.get("image", "") for container in workload.containers[:1]}

@@ -60,6 +60,7 @@ class DiscoveredComponent:
     # Builders of the technology-specific fixes for this installation. They return no changes if no fix is known.
     changes: Mapping[Rule, Callable[[Finding], Sequence[Change]]] = field(default_factory=dict, compare=False)
     data: StoreData | None = field(default=None, compare=False)
+    proxies: Sequence[DeclaredWorkload] = ()  # a store's poolers and proxies, which get entries under `workloads`
 
     @property
     def findings(self) -> list[Finding]:
@@ -165,6 +166,30 @@ class DeclaredWorkload:
 
         candidates = self.around.selecting("services", [part.labels for part in self.parts])
         return [service for service in candidates if selects_workload(service["spec"]["selector"])]
+
+    @cached_property
+    def active_services(self) -> Sequence[Json]:
+        """The Services that send requests to the workload's pods as they are labelled now."""
+        label_sets = [part.labels for part in self.parts] + [pod["metadata"].get("labels") or {} for pod in self.pods]
+        active: list[Json] = []
+        for service in self.services:
+            selector, ports = service["spec"]["selector"], service["spec"].get("ports")
+            is_selected = any(selector.items() <= labels.items() for labels in label_sets)
+            if is_selected and (not ports or any(map(self.receives, ports))):
+                active.append(service)
+        return active
+
+    def receives(self, port: Json) -> bool:
+        """Return False if a Service port names a target port that the pods lack, so that Kubernetes skips them."""
+        specs = [self.template, *(pod["spec"] for pod in self.pods[:1])]  # a pod may have injected containers
+        return any(_has_target_port(spec, port) for spec in specs)
+
+    def container_with_port(self, port: int) -> Json | None:
+        """Return the container that declares this port, or None."""
+        for container in self.containers:
+            if any(declared["containerPort"] == port for declared in container.get("ports", [])):
+                return container
+        return None
 
     def services_for(self, role: str) -> list[Json]:
         """Return the Services that select only the primary (`role` "leading") or only replicas ("copying")."""
@@ -339,11 +364,14 @@ class DeclaredWorkload:
         return [replace(part, others=()) for part in self.parts]
 
     def foreign_pod_names(self, service: Json) -> list[str]:
-        """Return the names of the running Job pods and ownerless pods that the Service also selects."""
+        """Return the names of the running Job pods and ownerless pods to which the Service also sends requests."""
+        ports = service["spec"].get("ports") or [{}]
         return [
             pod["metadata"]["name"]
             for pod in self.around.index("pods").selected({"matchLabels": service["spec"]["selector"]})
-            if {kind for kind, _ in _owners(pod)} <= {"Job"} and not is_finished(pod)
+            if {kind for kind, _ in _owners(pod)} <= {"Job"}
+            and not is_finished(pod)
+            and any(_has_target_port(pod["spec"], port) for port in ports)
         ]
 
     def volume(self, container: Json) -> dict[str, Any]:
@@ -434,6 +462,17 @@ def program_of(container: Json) -> str:
 def _owners(body: Json) -> list[tuple[str, str]]:
     """Return the kind and name of each of an object's owners."""
     return [(owner["kind"], owner["name"]) for owner in body["metadata"].get("ownerReferences", [])]
+
+
+def _has_target_port(pod_spec: Json, port: Json) -> bool:
+    """Return whether a Service port's target is a number, or the name of one of the pod's ports."""
+    target = port.get("targetPort")
+    if not target or not isinstance(target, str) or target.isdigit():
+        return True
+    for container in (*pod_spec.get("containers", []), *pod_spec.get("initContainers", [])):
+        if any(declared.get("name") == target for declared in container.get("ports", [])):
+            return True
+    return False
 
 
 def _is_live(pod: Json) -> bool:

@@ -105,6 +105,10 @@ def _create_children(body: Json) -> Iterator[Json]:
         yield {"apiVersion": "v1", "kind": "Pod", "metadata": child_metadata, "spec": dict(spec["template"]["spec"])}
 
 
+def _port_names(pod: Json) -> set[str]:
+    return {port.get("name") for container in pod["spec"]["containers"] for port in container.get("ports") or []}
+
+
 def _endpoint_slice(service: Json, pods: list[Json], records: Json) -> Json:
     """Build a Service's EndpointSlice. `records` has the metadata of the Endpoints of Services without a selector."""
     name, spec = service["metadata"]["name"], service["spec"]
@@ -114,6 +118,9 @@ def _endpoint_slice(service: Json, pods: list[Json], records: Json) -> Json:
     else:
         chosen = records.get(name, {}).get("annotations", {}).get("stand/pod")
         selected = [pod for pod in pods if pod["metadata"]["name"] == chosen]
+    wanted = {port.get("targetPort") for port in spec.get("ports") or []}
+    if wanted and all(isinstance(target, str) for target in wanted):  # a pod without any of these names is no endpoint
+        selected = [pod for pod in selected if wanted & _port_names(pod)]
     containers = selected[0]["spec"]["containers"] if selected else []
     numbers = {}
     for container in containers:

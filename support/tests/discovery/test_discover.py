@@ -175,7 +175,7 @@ def test_two_ingresses_that_share_a_name(tmp_path: Path) -> None:
 def test_a_service_without_an_ingress(tmp_path: Path) -> None:
     api = made.website()
     api.drop("ingresses", "site", NS)
-    assert profile(api, tmp_path).web["site site"].url == "http://site"
+    assert profile(api, tmp_path).web["site pages"].url == "http://site"
 
 
 @pytest.mark.parametrize(

@@ -109,7 +109,7 @@ def test_percona_xtradb_behind_haproxy(tmp_path: Path) -> None:
     found = DiscoveryRun(documents, tmp_path)
     assert (_entry(found)["galera"], _entry(found)["writes_to"]) == (True, "db-haproxy")
     assert "recovered_by" not in _entry(found)
-    assert [component.name for component in found.discovery.components] == ["db-pxc"]
+    assert [component.name for component in found.discovery.components] == ["db-pxc", "db-haproxy"]
 
 
 def test_an_innodb_cluster_behind_its_router(tmp_path: Path) -> None:

@@ -72,7 +72,8 @@ def test_the_failover_is_found_without_a_primary_service(
 )
 def test_only_the_application_is_a_website(tmp_path: Path, documents: list[Json]) -> None:
     trial = DiscoveryRun([*documents, *http_server("shop")], tmp_path)
-    assert list(trial.profile.workloads) == ["shop"]
+    assert [site.workloads for site in trial.profile.web.values()] == [["shop"]]
+    assert trial.profile.workloads.keys() <= {"shop", "proxy"}
     assert "so not tested" in trial.output
 
 
@@ -82,7 +83,7 @@ def test_only_the_application_is_a_website(tmp_path: Path, documents: list[Json]
 )
 def test_an_application_stays_a_website(tmp_path: Path, name: str, owner: str, exposed: bool) -> None:
     trial = DiscoveryRun([*mysql("Wiki/a"), *http_server(name, owner, exposed=exposed)], tmp_path)
-    assert list(trial.profile.workloads) == [name]
+    assert (list(trial.profile.workloads), trial.profile.site.workloads) == (["proxy", name], [name])
 
 
 @pytest.mark.parametrize("outside", ["broker-0.example.org", "198.51.100.7", "${STRIMZI_NODEPORT_DEFAULT_ADDRESS}"])

@@ -55,7 +55,9 @@ def budget(**spec: object) -> Callable[[FakeApi], object]:
 
 
 def stray(api: FakeApi) -> None:
-    api.put("pods", "migration", NS, metadata={"labels": {"app": "site"}}, spec={}, status=made.RUNNING)
+    spec = api.get("deployments", "site", NS)["spec"]["template"]["spec"]
+    api.put("pods", "migration", NS, metadata={"labels": {"app": "site"}}, spec=spec, status=made.RUNNING)
+    api.put("pods", "portless", NS, metadata={"labels": {"app": "site"}}, spec={}, status=made.RUNNING)
     api.put("pods", "finished", NS, metadata={"labels": {"app": "site"}}, spec={}, status={"phase": "Succeeded"})
 
 

@@ -208,6 +208,7 @@ def _describe_database(
         _account_comment(entry),
         covers,
         blocking_policies,
+        proxies=proxies,
     )
     main_service = services[0]["metadata"]["name"] if services else ""
     return with_endpoints(component, endpoints, main_service, mentions)

@@ -204,7 +204,8 @@ def _with_endpoints(draft: DiscoveredComponent, proxies: Sequence[Proxy], mentio
     managed_services = (
         as_name_list(draft.entry.get("service")) if has_manager and not _writes_reach_replicas(draft) else []
     )
-    draft = replace(draft, covers=[*draft.covers, *dict.fromkeys(proxy.workload for proxy in proxies)])
+    proxy_workloads = list(dict.fromkeys(proxy.workload for proxy in proxies))
+    draft = replace(draft, covers=[*draft.covers, *proxy_workloads], proxies=proxy_workloads)
     if write_proxies:
         draft = _with_proxies(draft, write_proxies)
     endpoints = [proxy.address(port) for proxy in write_proxies]

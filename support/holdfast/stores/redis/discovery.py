@@ -282,8 +282,9 @@ def _add_write_endpoints(
     blocked = list(result.shut_out)
     for proxy in write_proxies:
         blocked.extend(proxy.workload.policy_warnings(proxy.target))
-    covered = [*result.covers, *dict.fromkeys(proxy.workload for proxy in proxies)]
-    result = replace(result, what="; ".join(summaries), risks=risks, covers=covered, shut_out=blocked)
+    proxy_workloads = list(dict.fromkeys(proxy.workload for proxy in proxies))
+    result = replace(result, covers=[*result.covers, *proxy_workloads], proxies=proxy_workloads)
+    result = replace(result, what="; ".join(summaries), risks=risks, shut_out=blocked)
 
     sentinel_services = [
         service.partition(":")[0] for service in as_name_list(entry.get("sentinel", {}).get("service"))
