@@ -27,7 +27,7 @@ OMITTED_PROGRAMS_ANNOTATION = "holdfast.dev/without"
 def kubeconfigs() -> dict[str, Path]:
     """Return the kubeconfig path of each local platform, in the order in which `holdfast up` prefers them."""
     state = state_dir()
-    return {"k3d": state / "k3d-kubeconfig", "kind": state / "kind-kubeconfig", EMBEDDED: state / "kubeconfig"}
+    return {"kind": state / "kind-kubeconfig", "k3d": state / "k3d-kubeconfig", EMBEDDED: state / "kubeconfig"}
 
 
 def missing_program_reason(program: str) -> str:

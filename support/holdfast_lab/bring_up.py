@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import os
 from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
 
@@ -30,7 +29,7 @@ def up(
     systems start.
     """
     platform.up(
-        _cluster_size(nodes, platform), lambda: delivery.archives(deployable_systems(get_systems(), steps), steps)
+        _cluster_size(nodes, platform), lambda: delivery.images(deployable_systems(get_systems(), steps), steps)
     )
     with ThreadPoolExecutor(max_workers=1) as pool:
         background = pool.submit(background_task)
@@ -50,17 +49,13 @@ def _cluster_size(requested: int | None, platform: LabProvider) -> int:
     return requested or existing or DEFAULT_NODES
 
 
-def can_install_programs() -> bool:
-    """Return whether optional programs can be installed, which requires root.
+def build_optional_programs(names: Sequence[str], platform: LabProvider, steps: ProgressReporter) -> None:
+    """Build optional programs, such as metrics-server, for the next `up` to install.
 
-    Without root, `holdfast up` fails anyway, so it should not spend time compiling first.
+    Raises Refusal at once if this host cannot run the platform, instead of after minutes of compiling.
     """
-    return os.geteuid() == 0
-
-
-def build_optional_programs(names: Sequence[str], steps: ProgressReporter) -> None:
-    """Build optional programs, such as metrics-server, for the next `up` to install. Does nothing without root."""
-    if can_install_programs():
+    if names:
+        platform.require_host()
         optional.add(names, steps)
 
 

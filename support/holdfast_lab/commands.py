@@ -14,8 +14,8 @@ from holdfast.base.progress import ProgressReporter
 from holdfast.clusters import choice
 from holdfast.clusters.existing import EXISTING
 from holdfast.programs.optional import build_error
-from holdfast_lab import EMBEDDED, bring_up, delivery, kubectl, optional, platforms, reservation, systems
-from holdfast_lab.embedded import user_images
+from holdfast_lab import bring_up, delivery, kubectl, optional, platforms, reservation, systems, user_images
+from holdfast_lab.docker import images as docker_images
 from holdfast_lab.embedded.platform import EmbeddedProvider
 from holdfast_lab.provider import LabProvider
 
@@ -32,7 +32,7 @@ def up(options: Namespace) -> int:
     if notice := other_cluster_warning(platform):
         progress.say(notice)
     with reservation.reserved_for(reservation.UP, progress.say):
-        bring_up.build_optional_programs(options.add, progress)
+        bring_up.build_optional_programs(options.add, platform, progress)
         bring_up.up(lambda: requested, options.nodes, platform, progress)
     if not notice and (notice := other_cluster_warning(platform)):
         progress.say(notice)
@@ -55,12 +55,13 @@ def down(options: Namespace) -> int:
             platform.down()
             if options.purge:
                 EmbeddedProvider().purge()
+                docker_images.purge(progress)
     return ExitCode.OK
 
 
 def load(options: Namespace) -> int:
-    """Run `holdfast load`: import an image archive into the embedded cluster. Return the exit code."""
-    user_images.load(options.file, EmbeddedProvider())
+    """Run `holdfast load`: import an image archive into the local cluster. Return the exit code."""
+    user_images.load(options.file, local_platform(platforms.with_cluster), ProgressReporter())
     return ExitCode.OK
 
 
@@ -90,7 +91,7 @@ def local_platform(default: Callable[[], str] = platforms.default) -> LabProvide
     if requested == EXISTING:
         raise Refusal(
             "holdfast only creates and removes its own local clusters, but HOLDFAST_PLATFORM=existing is set.",
-            f"Select a local platform, such as HOLDFAST_PLATFORM={EMBEDDED}.",
+            "Unset it, or select a local platform, such as HOLDFAST_PLATFORM=kind.",
             ExitCode.UNSAFE_TARGET,
         )
     if requested:

@@ -22,11 +22,11 @@ from holdfast.base.limits import scale_timeout
 from holdfast.base.progress import ProgressReporter
 from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.clusters.asleep import FORMER_REPLICAS_ANNOTATION
-from holdfast.clusters.base import ImageArchive
 from holdfast_lab import kubectl, manifests, ownership, secret_values
 from holdfast_lab.deployed import BACKUPS, MISSING, READY_WITHIN_S, DeployedSystem, Object
 from holdfast_lab.embedded import system_images
 from holdfast_lab.provider import LabProvider
+from holdfast_lab.recipes import ImageSet
 from holdfast_lab.systems import ALL, SETUPS, SHIPPED, ExampleSystem, named
 
 # Typical durations, for progress messages.
@@ -42,9 +42,9 @@ ORIGINAL_REPLICAS_ANNOTATION = "holdfast.dev/size-before"
 DIGEST_LENGTH = 12  # 48 bits are enough to distinguish versions
 
 
-def archives(systems: Iterable[ExampleSystem], steps: ProgressReporter) -> list[ImageArchive]:
-    """Return the image archives of these systems and of holdfast's observer, building any that are missing."""
-    return system_images.archives_with_observer([system.folder for system in systems], steps)
+def images(systems: Iterable[ExampleSystem], steps: ProgressReporter) -> list[ImageSet]:
+    """Return the images of these systems and of holdfast's observer."""
+    return system_images.with_observer([system.folder for system in systems], steps)
 
 
 def deploy(system: ExampleSystem, platform: LabProvider, steps: ProgressReporter, sabotage_id: str = "") -> None:
@@ -235,8 +235,8 @@ class _Deployer(DeployedSystem):
 
     def _images_digest(self) -> str:
         """Return a digest of the system's images and external servers, as built from this checkout."""
-        built = system_images.archives(self.system.folder, ProgressReporter())
-        return "".join(archive.digest for archive in built) + self.outside.digest()
+        image_sets = system_images.of_system(self.system.folder, ProgressReporter())
+        return "".join(image_set.key() for image_set in image_sets) + self.outside.digest()
 
     def remove(self) -> None:
         """Delete the system's namespaces, its cluster-scoped objects and its servers outside the cluster."""

@@ -48,9 +48,8 @@ class LabHooks(RunHooks):
             folders = _selected_feature_folders(request.arguments)
         with reservation.reserved_for(f"the run {request.run}", steps.say):
             if request.failed_folders is None:  # a rerun of failed scenarios already has its programs
-                provision.add_programs(
-                    provision.chosen_scenarios(request.arguments, _load_profiles(where).values()), steps
-                )
+                scenarios = provision.chosen_scenarios(request.arguments, _load_profiles(where).values())
+                provision.add_programs(scenarios, self.platform, steps)
             meanwhile = _install_renderer if request.renders_report else lambda: None
             bring_up.up(lambda: _required_systems(where, folders), request.nodes, self.platform, steps, meanwhile)
             yield
@@ -74,8 +73,8 @@ class LabHooks(RunHooks):
         return f"{profile} {missing_program_reason(program)}" if program else ""
 
     def why_host_is_too_slow(self, cluster: Cluster, namespace: str, promises: Collection[str]) -> str:
-        """Return a skip reason if this scenario of an example needs more CPU than the embedded cluster's host has."""
-        system = systems.find_by_namespace(namespace) if self.platform.name == EMBEDDED else None
+        """Return a skip reason if this scenario of an example needs more CPU than the nodes' host has."""
+        system = systems.find_by_namespace(namespace)
         if system is None:
             return ""
         cores_by_promise = system.delivery.get("needs_spare_cores", {})
@@ -83,7 +82,7 @@ class LabHooks(RunHooks):
         # A team may have deployed its real system in a namespace of the same name.
         if not needed or systems.deployed_namespaces(cluster).get(system.name) != namespace:
             return ""
-        return spare_cpu.why_host_is_too_slow(needed)
+        return spare_cpu.why_host_is_too_slow(needed) if self.platform.runs_on_this_machine() else ""
 
     def why_no_metrics(self) -> str:
         """Return the skip reason for scenarios that need metrics-server when it is not installed."""

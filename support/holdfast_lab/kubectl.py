@@ -9,29 +9,37 @@ from pathlib import Path
 
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.limits import scale_timeout
+from holdfast.base.paths import state_dir
 from holdfast.clusters.base import ClusterProvider
 from holdfast.programs.commands import CommandFailed
-from holdfast_lab.embedded import routes
+from holdfast_lab.embedded import programs, routes
 from holdfast_lab.embedded.layout import Folders
 from holdfast_lab.provider import LabProvider
 
 
 def program(platform: ClusterProvider) -> Path:
-    """Return the path of kubectl, preferring the host's for an existing cluster. Raises Refusal if there is none."""
-    preferred = [platform.route] if hasattr(platform, "route") else []  # matches the cluster's version
-    cached = [
-        route for route in (*preferred, *routes.all_routes(Folders.for_current_user()).values()) if route.is_cached()
-    ]
-    host_kubectl = shutil.which("kubectl")
-    if cached and not (host_kubectl and platform.name == "existing"):
-        return Path(cached[0].bin / "kubectl")
-    if not host_kubectl:
-        raise Refusal(
-            "kubectl was not found.",
-            "Install it, or run `holdfast up`, which downloads it.",
-            ExitCode.NO_PLATFORM,
-        )
-    return Path(host_kubectl)
+    """Return the path of kubectl. Raises Refusal if there is none."""
+    if path := find(platform):
+        return path
+    raise Refusal("kubectl was not found.", "Install it, or run `holdfast up`, which gets it.", ExitCode.NO_PLATFORM)
+
+
+def find(platform: ClusterProvider) -> Path | None:
+    """Return the cluster's own kubectl, else the host's, else one from holdfast's cache, else None."""
+    folders = Folders.for_current_user()
+    candidates = [copy_from_node(platform.name)]
+    if hasattr(platform, "route"):
+        candidates.append(platform.route.bin / "kubectl")
+    if on_path := shutil.which("kubectl"):
+        candidates.append(Path(on_path))
+    candidates += [route.bin / "kubectl" for route in routes.all_routes(folders).values()]
+    candidates.append(programs.path_of(programs.KUBECTL, folders))
+    return next(filter(Path.exists, candidates), None)
+
+
+def copy_from_node(platform: str) -> Path:
+    """Return where a kind or k3d cluster's own kubectl is copied to. k3s acts as kubectl only under that name."""
+    return state_dir() / f"{platform}-bin" / "kubectl"
 
 
 def run(platform: LabProvider, arguments: Sequence[str], *, stdin: str | None = None, within: float = 60) -> str:

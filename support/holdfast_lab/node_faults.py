@@ -78,8 +78,11 @@ def _timer_cgroups() -> list[Path]:
 def _move_out_of_unit(timer: subprocess.Popen[bytes]) -> None:
     """Move a timer out of the caller's cgroup, where systemd kills every process when the caller's unit ends.
 
-    Raises Refusal if that fails on a host with systemd.
+    Only root can do that. For another user, the next `holdfast up` reverts the fault of a timer that was killed.
+    Raises Refusal if it fails for root on a host with systemd.
     """
+    if os.geteuid() != 0:
+        return
     try:
         for cgroup in _timer_cgroups():
             cgroup.mkdir(exist_ok=True)
@@ -91,7 +94,7 @@ def _move_out_of_unit(timer: subprocess.Popen[bytes]) -> None:
             raise Refusal(
                 f"The node fault was not injected, because its revert would not survive this run's systemd unit: "
                 f"{error}.",
-                "Run it with sudo.",
+                f"Make {CGROUP_ROOT} writable, or run holdfast outside of a container.",
                 ExitCode.NOT_ROOT,
             ) from error
 
@@ -149,6 +152,15 @@ class ContainerNodeFaults:
             start_new_session=True,
         )
         _move_out_of_unit(timer)
+
+    def revert_all(self) -> None:
+        """Start, resume and reconnect every node, whatever stopped it."""
+        for node in self.engine.frozen():
+            self.unfreeze(node)
+        self.power_on_all()
+        for node in self.engine.names():
+            if any(_marker_folder(self.engine.platform).glob(f"reconnect-{node}-*")):
+                self.reconnect(node)
 
     def power_off(self, node: str, *, back_after: float) -> None:
         """Kill a node's container. It is restarted after `back_after` seconds at the latest."""

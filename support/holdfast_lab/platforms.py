@@ -1,30 +1,38 @@
-"""Looks up the providers of local clusters: k3d, kind and embedded."""
+"""Looks up the providers of local clusters: kind, k3d and embedded."""
 
 from __future__ import annotations
 
-from itertools import chain
-
 from holdfast_lab import EMBEDDED, kubeconfigs
-from holdfast_lab.docker import CLUSTER_TOOLS, DockerProvider
+from holdfast_lab.docker import client
+from holdfast_lab.docker.nodes import NodeRecord
+from holdfast_lab.docker.provider import DockerProvider
+from holdfast_lab.docker.tools import CLUSTER_TOOLS, KIND
 from holdfast_lab.embedded.platform import EmbeddedProvider
 from holdfast_lab.provider import LabProvider
 
 
 def by_name(name: str) -> LabProvider:
-    """Return the cluster provider for "k3d", "kind" or "embedded"."""
+    """Return the cluster provider for "kind", "k3d" or "embedded"."""
     return EmbeddedProvider() if name == EMBEDDED else DockerProvider(CLUSTER_TOOLS[name])
 
 
 def default() -> str:
-    """Return the name of the platform that already has a cluster, or else the first that this host can run."""
-    supported = (name for name in CLUSTER_TOOLS if all(need.present for need in by_name(name).doctor()))
-    return next(chain(_names_with_cluster(), supported), EMBEDDED)
+    """Return the name of the platform that already has a cluster, or else of the one that suits this host.
+
+    A stopped Docker counts as installed, because starting it is easier than what the embedded cluster needs.
+    """
+    if existing := _existing():
+        return existing
+    return KIND.name if client.is_only_choice() or client.is_engine_installed() else EMBEDDED
 
 
 def with_cluster() -> str:
     """Return the name of the platform that has a cluster, or else "embedded", which may have left a part of one."""
-    return next(iter(_names_with_cluster()), EMBEDDED)
+    return _existing() or EMBEDDED
 
 
-def _names_with_cluster() -> list[str]:
-    return [name for name, kubeconfig in kubeconfigs().items() if kubeconfig.exists()]
+def _existing() -> str:
+    for name, kubeconfig in kubeconfigs().items():
+        if kubeconfig.exists() or NodeRecord.file(name).exists():
+            return name
+    return ""

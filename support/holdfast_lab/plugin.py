@@ -135,7 +135,7 @@ def _add_cluster_commands(add: AddCommand) -> None:
     down = down_parser.add_mutually_exclusive_group()
     down.add_argument("--purge", action="store_true", help="also delete the cached programs and images")
     down.add_argument("--with", **_SETUPS_OPTION, help="remove only these small examples, and keep the cluster")
-    load = add("load", "import container images into the nodes of the embedded cluster", _lazy_command("load"))
+    load = add("load", "import container images into the nodes of the local cluster", _lazy_command("load"))
     load.add_argument("file", type=Path, metavar="FILE", help="an archive from `docker save` or `podman save`")
 
 

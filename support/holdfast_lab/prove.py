@@ -28,6 +28,7 @@ from holdfast.report.stored_explanation import explanation_in
 from holdfast.report.verdict import parse_result
 from holdfast.runner.conclusion import scenarios_by_promise
 from holdfast_lab import bring_up, delivery, platforms, provision, reservation, systems
+from holdfast_lab.provider import LabProvider
 from holdfast_lab.sabotage import Sabotage, Saboteur, catalogue, combine_variants
 
 HARMLESS = "harmless"
@@ -140,15 +141,15 @@ def prove(selectors: Sequence[str], selection: Sequence[str] = (), home: Path = 
     if name == EXISTING:
         raise Refusal(
             "`holdfast prove` only sabotages example systems on a local cluster, but an existing cluster is selected.",
-            "Use the embedded platform: HOLDFAST_PLATFORM=embedded.",
+            "Use a cluster that holdfast creates: HOLDFAST_PLATFORM=auto.",
             ExitCode.UNSAFE_TARGET,
         )
     platform, planned_runs = platforms.by_name(name), group_into_runs(select_variants(selectors, home))
     proved = []
     with reservation.reserved_for(f"the proof of {' '.join(selectors)}", steps.say):
         needed = dict.fromkeys(system for system, _ in planned_runs)
-        _add_programs(planned_runs, selection, steps)
-        platform.up(len(platform.status().nodes) or 3, lambda: delivery.archives(needed, steps))
+        _add_programs(planned_runs, selection, platform, steps)
+        platform.up(len(platform.status().nodes) or 3, lambda: delivery.images(needed, steps))
         for system, group in groupby(planned_runs, key=lambda planned: planned[0]):
             with delivery.run_exclusively(system, platform, steps):
                 try:
@@ -163,6 +164,7 @@ def prove(selectors: Sequence[str], selection: Sequence[str] = (), home: Path = 
 def _add_programs(
     planned_runs: Iterable[tuple[systems.ExampleSystem, Sequence[Sabotage]]],
     selection: Sequence[str],
+    platform: LabProvider,
     steps: ProgressReporter,
 ) -> None:
     """Build the optional programs that the planned runs need.
@@ -176,7 +178,7 @@ def _add_programs(
             profile = load_profile(_profile_path(sabotage) or system.name)
             tag_flags = ["--tags", _tag_expression(sabotage.must_fail)] if sabotage.must_fail else []
             scenarios = provision.chosen_scenarios([*tag_flags, *selection], [profile])
-            provision.add_programs(scenarios, steps, also_for_smoke=bool(sabotage.must_fail))
+            provision.add_programs(scenarios, platform, steps, also_for_smoke=bool(sabotage.must_fail))
 
 
 def select_variants(

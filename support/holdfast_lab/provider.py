@@ -6,7 +6,8 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import Protocol
 
-from holdfast.clusters.base import Archives, ClusterProvider, NodeFaults, NodeState
+from holdfast.clusters.base import ClusterProvider, NodeFaults, NodeState
+from holdfast_lab.recipes import ImageSets
 
 
 class LabProvider(ClusterProvider, Protocol):
@@ -23,11 +24,20 @@ class LabProvider(ClusterProvider, Protocol):
     def nodes(self) -> Sequence[NodeState]:
         """Return the state of each node, without calling the Kubernetes API."""
 
-    def up(self, nodes: int, archives: Archives = lambda: ()) -> None:
-        """Create or repair the cluster, and load the images that `archives()` returns.
+    def require_host(self) -> None:
+        """Raise Refusal within seconds if this user cannot create or change the cluster on this host."""
+
+    def runs_on_this_machine(self) -> bool:
+        """Return whether the nodes share their CPUs with this process."""
+
+    def up(self, nodes: int, image_sets: ImageSets = tuple) -> None:
+        """Create or repair the cluster, and build and load these images.
 
         This is quick if the cluster is already running. Raises Refusal on failure.
         """
+
+    def load(self, archive: Path) -> None:
+        """Import an image archive into every node of the running cluster. Raises Refusal or CommandFailed."""
 
     def down(self) -> None:
         """Remove the cluster, and nothing that holdfast cannot prove to have created."""

@@ -8,6 +8,7 @@ from contextlib import AbstractContextManager
 from functools import partial
 
 from holdfast.base import locks
+from holdfast.base.errors import Refusal
 from holdfast.base.paths import state_dir
 from holdfast.base.progress import ProgressReporter
 from holdfast.profiles import Profile
@@ -26,17 +27,25 @@ def chosen_scenarios(arguments: Sequence[str], profiles: Collection[Profile]) ->
     return selected_scenario_tags(applicable, selection.parse_behave_config(arguments))
 
 
-def add_programs(scenarios: Collection[Set[str]], steps: ProgressReporter, *, also_for_smoke: bool = False) -> None:
+def add_programs(
+    scenarios: Collection[Set[str]], platform: LabProvider, steps: ProgressReporter, *, also_for_smoke: bool = False
+) -> None:
     """Build the optional programs that these scenarios (sets of tags) need, for the next `up` to install."""
-    bring_up.build_optional_programs(needed_by(scenarios, OPTIONAL_PROGRAM_TAGS, also_for_smoke=also_for_smoke), steps)
+    names = needed_by(scenarios, OPTIONAL_PROGRAM_TAGS, also_for_smoke=also_for_smoke)
+    bring_up.build_optional_programs(names, platform, steps)
 
 
 def install_missing_programs(scenarios: Collection[Set[str]], profiles: Collection[str], platform: LabProvider) -> None:
     """Build and install the optional programs that are still missing after behave has started.
 
-    `scenarios` holds each scenario's tags. Does nothing without root.
+    `scenarios` holds each scenario's tags. Does nothing if this user cannot change the cluster.
     """
-    if not bring_up.can_install_programs():
+    missing = [name for name in needed_by(scenarios, OPTIONAL_PROGRAM_TAGS) if not optional.is_added(name)]
+    if not missing:
+        return
+    try:
+        platform.require_host()
+    except Refusal:
         return
     steps = ProgressReporter()
 
@@ -47,9 +56,8 @@ def install_missing_programs(scenarios: Collection[Set[str]], profiles: Collecti
             if optional.is_added(name):
                 bring_up.up(lambda: systems.find_by_names(profiles), None, platform, steps)
 
-    for name in needed_by(scenarios, OPTIONAL_PROGRAM_TAGS):
-        if not optional.is_added(name):
-            try_build(name, partial(install, name), steps)
+    for name in missing:
+        try_build(name, partial(install, name), steps)
 
 
 def _installation_lock(steps: ProgressReporter) -> AbstractContextManager[None]:

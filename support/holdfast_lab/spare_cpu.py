@@ -27,7 +27,7 @@ def why_host_is_too_slow(needed: float) -> str:
         if most_spare >= needed:
             return ""
     return (
-        f"needs as much spare CPU as {needed:.2f} Xeon cores at 2.0 GHz, but the embedded cluster's host has only "
+        f"needs as much spare CPU as {needed:.2f} Xeon cores at 2.0 GHz, but the cluster's host has only "
         f"{most_spare:.2f}: stop other programs, or use a faster host"
     )
 
@@ -38,7 +38,7 @@ def measure_spare_cores() -> float:
     The nodes have priority over this process, so the cluster's own CPU use is not counted as spare.
     """
     text = bytes(random.Random(0).choices(b"abcdefgh ", k=_TEXT_BYTES))  # noqa: S311, always the same text
-    threads = min(_MAX_THREADS, len(os.sched_getaffinity(0)))
+    threads = min(_MAX_THREADS, os.cpu_count() or 1)
     started = time.monotonic()
     with ThreadPoolExecutor(threads) as pool:
         futures = [pool.submit(_compress_until, text, started + _SAMPLE_S) for _ in range(threads)]

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Protocol
@@ -53,10 +53,6 @@ class ImageArchive:
     def family(self) -> str:
         """The file name without the digest, which all versions of this archive share."""
         return self.path.stem.rpartition("-")[0]
-
-
-# Builds the archives on demand, because that needs tools which only `holdfast up` installs.
-Archives = Callable[[], Sequence[ImageArchive]]
 
 
 class NodeFaults(Protocol):

@@ -89,7 +89,7 @@ def choose_profiles(choice: ClusterChoice) -> Mapping[str, Profile]:
         raise Refusal(
             f"There is no profile that says what to test in the context {choice.context or 'in-cluster'}.",
             "Draft one with `holdfast init --namespace NAME`, or name one with --profile or HOLDFAST_PROFILE. "
-            "To try the examples instead, set HOLDFAST_PLATFORM=embedded.",
+            "To try the examples instead, set HOLDFAST_PLATFORM=auto.",
             ExitCode.USAGE,
         )
     names = names or [DEFAULT_PROFILE]
@@ -144,13 +144,13 @@ def choose_cluster(*, assume_created: bool = False) -> ClusterChoice:
 def wanted_platform() -> str:
     """Return the cluster provider that HOLDFAST_PLATFORM names, or "" if it is not set.
 
-    `auto` means "existing" if HOLDFAST_KUBECONFIG is set, and otherwise "embedded". For compatibility with earlier
-    releases, it never selects the user's current context.
+    `auto` means "existing" if HOLDFAST_KUBECONFIG is set, and otherwise the test cluster that holdfast has
+    created or would create on this host. It never selects the user's current context.
     """
     name = os.environ.get("HOLDFAST_PLATFORM", "")
     if name != "auto":
         return name
-    return EXISTING if os.environ.get("HOLDFAST_KUBECONFIG") else "embedded"
+    return EXISTING if os.environ.get("HOLDFAST_KUBECONFIG") else lab.installed().default_platform()
 
 
 def kubeconfig_of(platform: str) -> Path:

@@ -17,6 +17,7 @@ from holdfast.programs.commands import CommandFailed, run
 CLIENTS = ("micromamba", "mamba", "conda")
 MISSING = "the PATH has no micromamba, mamba or conda"
 CHANNEL = ("--override-channels", "--channel", "conda-forge")
+_SUBDIRS = {"amd64": "linux-64", "arm64": "linux-aarch64"}
 
 
 def client() -> str | None:
@@ -31,11 +32,19 @@ class Environment:
     name: str
     specs: Sequence[str]
     cache: Path
+    linux_architecture: str = ""  # "amd64" or "arm64" if the packages are for an image, and not for this host
+
+    @property
+    def _platform_settings(self) -> dict[str, str]:
+        """The environment variables that make a conda client choose packages for Debian 12, on any host."""
+        if not self.linux_architecture:
+            return {}
+        return {"CONDA_SUBDIR": _SUBDIRS[self.linux_architecture], "CONDA_OVERRIDE_GLIBC": "2.36"}
 
     @property
     def prefix(self) -> Path:
-        """The environment's folder, whose name includes a digest of the package specs."""
-        return self.cache / "conda" / f"{self.name}-{digest(self.specs)}"
+        """The environment's folder, whose name includes a digest of the package specs and their platform."""
+        return self.cache / "conda" / f"{self.name}-{digest([*self.specs, *self._platform_settings.values()])}"
 
     @property
     def bin(self) -> Path:
@@ -84,9 +93,9 @@ class Environment:
         downloads = self.cache / "conda" / "packages"
         mark_if_new(self.prefix)
         mark_if_new(downloads)
-        packages = {"CONDA_PKGS_DIRS": str(downloads)}
+        settings = {"CONDA_PKGS_DIRS": str(downloads), **self._platform_settings}
         try:
-            run([program, "create", "--yes", "--quiet", "--prefix", self.prefix, *CHANNEL, *self.specs], env=packages)
+            run([program, "create", "--yes", "--quiet", "--prefix", self.prefix, *CHANNEL, *self.specs], env=settings)
         except CommandFailed as failed:
             raise Refusal(
                 f"{self.name} could not be fetched from conda-forge: {failed}.",

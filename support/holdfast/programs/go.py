@@ -45,9 +45,8 @@ class Go:
         return cls(toolchain.find(toolchain.go(minimum), progress), source, cache)
 
     def _env(self) -> dict[str, str]:
-        """Return the environment variables for a static Linux build that uses holdfast's own Go caches."""
+        """Return the environment variables for a static build that uses holdfast's own Go caches."""
         return {
-            "GOOS": "linux",  # whatever the host runs
             "GOROOT": "",  # ignore the user's setting, which may belong to another Go
             "GOTOOLCHAIN": "local",  # never fetch another one
             "GOWORK": "off",
@@ -57,14 +56,13 @@ class Go:
             "CGO_ENABLED": "0",
         }
 
-    def build(self, *arguments: str | Path, architecture: str = "") -> None:
-        """Run `go build` with these arguments, for the host's architecture by default. Raises CommandFailed."""
+    def build(self, *arguments: str | Path, system: str = "linux", architecture: str = "") -> None:
+        """Run `go build` for this GOOS and GOARCH, where "" means the host's. Raises CommandFailed."""
         # Compiler processes are short-lived, and garbage collection costs a fifth of their time.
         # So it stays off until they use half of the host's memory between them.
         memory_limit_mib = memory_gib() * 1024 / 2 / COMPILERS
         env = self._env() | {"GOGC": "off", "GOMEMLIMIT": f"{memory_limit_mib:.0f}MiB"}
-        if architecture:
-            env["GOARCH"] = architecture
+        env |= {"GOOS": system, "GOARCH": architecture}
         run([self.program, "build", *arguments], cwd=self.source, env=env)
 
     def folder_of(self, module: str) -> Path:

@@ -13,6 +13,7 @@ from holdfast.base.progress import ProgressReporter
 from holdfast.programs import go
 from holdfast.programs.cache import DIGITS, build_once, digest, keep_newest
 from holdfast.programs.commands import CommandFailed
+from holdfast.programs.toolchain import HOST_ARCHITECTURE
 
 
 @dataclass(frozen=True)
@@ -37,6 +38,7 @@ class Program:
     patch: Patch | None = None
     tags: str = ""  # comma-separated Go build tags, used to leave features out
     seldom_run: Sequence[str] = ()  # packages that are compiled without inlining
+    runs_in_container: bool = True  # and is therefore built for Linux, whatever the host runs
 
 
 def cache_key(program: Program) -> str:
@@ -56,7 +58,7 @@ def build(program: Program, cache: Path, progress: ProgressReporter, architectur
     Go's caches are deleted.
     """
     built = path_of(program, cache)
-    target = built.with_name(f"{built.name}-{architecture}") if architecture else built
+    target = built if architecture in ("", HOST_ARCHITECTURE) else built.with_name(f"{built.name}-{architecture}")
     if target.exists():
         return target
     with compiler(program, cache, progress) as toolchain:
@@ -118,7 +120,9 @@ def compile_into(toolchain: go.Go, programs: Sequence[Program], target: Path, ar
     for package in programs[0].seldom_run:
         flags.append(f"-gcflags={package}/...=-dwarf=false -l")  # -l turns inlining off
     flags.append("-ldflags=" + " ".join(link_flags))
-    toolchain.build(*flags, "-o", target, *(program.package for program in programs), architecture=architecture)
+    packages = [program.package for program in programs]
+    system = "linux" if programs[0].runs_in_container else ""
+    toolchain.build(*flags, "-o", target, *packages, system=system, architecture=architecture)
 
 
 def prune_old_builds(program: Program, built: Path) -> None:

@@ -8,11 +8,13 @@ from __future__ import annotations
 import importlib.metadata
 import importlib.util
 import os
+import platform
 import re
 import shlex
 import shutil
 import sys
 import sysconfig
+from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -22,6 +24,9 @@ from holdfast.base.paths import cache_dir, is_checkout, shipped_dir
 from holdfast.base.progress import ProgressReporter
 from holdfast.programs import conda
 from holdfast.programs.commands import CommandFailed, run
+
+# The name that Go, Docker and Kubernetes have for this machine's CPU architecture.
+HOST_ARCHITECTURE = {"x86_64": "amd64", "aarch64": "arm64"}.get(platform.machine(), platform.machine())
 
 
 @dataclass(frozen=True)
@@ -43,7 +48,7 @@ class Tool:
 
 def go(minimum: str) -> Tool:
     """Return the description of the Go tool with this minimum version, as given in a go.mod file."""
-    return Tool("go", "version", minimum, "go-nocgo", "embedded", "go/bin/go")
+    return Tool("go", "version", minimum, "go-nocgo", "go", "go/bin/go")
 
 
 # The highest version that a package of reports/package-lock.json asks for.
@@ -92,7 +97,7 @@ def requirements(extra: str = "") -> list[str]:
     selected = []
     for line in importlib.metadata.requires("holdfast") or ():
         requirement, _, marker = line.partition(";")
-        applies = extra in marker if extra else not marker
+        applies = extra in re.findall(r"\w+", marker) if extra else not marker
         if applies:
             selected.append(requirement.strip())
     return selected
@@ -109,16 +114,16 @@ def _is_usable(tool: Tool, program: str) -> bool:
     """Return whether an installed executable is new enough and, in the case of Node, comes with npm."""
     if tool.name == NODE.name and not npm_script(Path(program)).exists():  # Debian packages npm separately
         return False
-    return _is_new_enough(tool, program)
+    return is_at_least([program, tool.version_flag], tool.minimum)
 
 
-def _is_new_enough(tool: Tool, program: str) -> bool:
-    """Return whether the executable runs and reports at least the tool's minimum version."""
+def is_at_least(version_command: Sequence[str], minimum: str) -> bool:
+    """Return whether a command runs and prints at least this version."""
     try:
-        output = run([program, tool.version_flag], env={"GOTOOLCHAIN": "local"}, within=10).stdout
+        output = run(version_command, env={"GOTOOLCHAIN": "local"}, within=10).stdout
     except CommandFailed:
         return False
-    return _parse_version(output) >= _parse_version(tool.minimum)
+    return _parse_version(output) >= _parse_version(minimum)
 
 
 def _parse_version(text: str) -> tuple[int, ...]:

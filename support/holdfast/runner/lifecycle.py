@@ -422,7 +422,7 @@ def _require_testable(cluster: Cluster, profile: Profile, platform: ClusterProvi
         key = "cluster.namespace" if namespace == profile.cluster.namespace else f"namespace: {namespace}"
         general_remedy = (
             f"It has no such namespace: check `{key}` in the profile. "
-            "Choose another cluster with HOLDFAST_CONTEXT, or holdfast's own with HOLDFAST_PLATFORM=embedded."
+            "Choose another cluster with HOLDFAST_CONTEXT, or holdfast's own with HOLDFAST_PLATFORM=auto."
         )
         command = "" if platform.name == EXISTING else lab.installed().up_command(namespace)
         remedy = f"Run `{command}`." if command else general_remedy

@@ -14,19 +14,19 @@ if TYPE_CHECKING:
     from holdfast_lab.embedded.routes import InstallRoute
 
 REQUIRED_MANIFESTS = ("coredns.yaml", "network-policies.yaml", "volumes.yaml")
+TRAEFIK = "traefik.yaml"
 METRICS = "metrics-server.yaml"  # optional
 # Also used for Traefik, because profiles look for the ingress controller here unless their `entrance` says otherwise.
 INGRESS_NAMESPACE = "projectcontour"
 NAMESPACES = ("kube-system", INGRESS_NAMESPACE)
-MIN_WORKLOADS = len(REQUIRED_MANIFESTS) + 1  # at least: one for each file, and the ingress controller
 # The source folders of the agents that run on every node, by the name of the ConfigMap that holds their code.
 AGENTS = {"network-policies": HERE / "netpol", "volumes": HERE / "volumes"}
 
 
-def manifests(route: InstallRoute, manifest_files: Sequence[str], control_plane: str = "") -> str:
+def manifests(route: InstallRoute, manifest_files: Sequence[str], control_plane: str) -> str:
     """Return the YAML of the add-ons: these files from manifests/, their agents' code, and the ingress controller.
 
-    `control_plane` is the IP address of the control plane node, if it is known.
+    `control_plane` is the IP address of the control plane node.
     """
     text = "\n---\n".join((HERE / "manifests" / name).read_text() for name in manifest_files)
     text = text.replace("@CODE_DIGEST@", digest(AGENTS.values()))  # a code change restarts the pods

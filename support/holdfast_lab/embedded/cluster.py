@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 import secrets
 import subprocess
 import time
@@ -17,18 +16,15 @@ from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.limits import scale_timeout
 from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.clusters.base import ImageArchive
-from holdfast.kube import ApiError
 from holdfast.programs.commands import CommandFailed
 from holdfast_lab import api
 from holdfast_lab.embedded import addons, kubeadm, readiness, seed, thin_archive
 from holdfast_lab.embedded.layout import HERE, EmbeddedNode
 from holdfast_lab.embedded.nodes import NodeContainers
 from holdfast_lab.embedded.routes import InstallRoute
-from holdfast_lab.freshness import condition
 
 # Timeout in seconds for operations that take 1 to 10 s on two idle cores, and ten times as long on a busy host.
 TIMEOUT_S = 100.0
-_POLL_TIMEOUT_S = 5.0  # for one request about the readiness
 # Import attempts per image, in case containerd garbage-collects its layers meanwhile.
 _IMPORT_ATTEMPTS = 3
 
@@ -206,20 +202,7 @@ class EmbeddedCluster:
         text = addons.manifests(route, manifest_files, control_plane=self.control_plane_node.address)
         self.kubectl("apply", "--server-side", "--force-conflicts", "-f", "-", stdin=text)
 
-    def wait_for_metrics(self) -> None:
-        """Wait until metrics-server has scraped twice, and every active HPA has read metrics once.
-
-        A timeout is not an error: the scenarios report an HPA that gets no metrics.
-        """
-        deadline = time.monotonic() + scale_timeout(TIMEOUT_S)
-        while time.monotonic() < deadline:
-            hpas = json.loads(self.kubectl("get", "horizontalpodautoscalers", "-A", "-o", "json"))["items"]
-            failing = any(condition(hpa, "ScalingActive").get("reason", "").startswith("FailedGet") for hpa in hpas)
-            if not failing and self.kubectl("top", "pods", "-n", "kube-system", check=False):
-                return
-            SYSTEM_CLOCK.sleep(1.0)  # poll interval
-
-    def api_is_ready(self, within: float = _POLL_TIMEOUT_S) -> bool:
+    def api_is_ready(self, within: float = readiness.POLL_TIMEOUT_S) -> bool:
         """Return whether the API server's /readyz reports ok. `within` is the timeout in seconds."""
         return api.is_ready(self.containers.folders.kubeconfig, within=within)
 
@@ -238,31 +221,13 @@ class EmbeddedCluster:
             SYSTEM_CLOCK.sleep(0.2)  # poll interval
 
     def wait_until_ready(self, since: float = 0.0) -> None:
-        """Wait until all nodes and add-ons are ready. On timeout, raise a Refusal that lists those that are not.
+        """Wait until all nodes and add-ons have been ready after Unix time `since`. Raises Refusal on timeout."""
+        readiness.wait_until_ready(self.containers.folders.kubeconfig, self._node_names, since)
 
-        `since` is the Unix time at which the nodes were started. A status from before then is stale, and is ignored.
-        """
-        timeout = scale_timeout(3 * TIMEOUT_S)
-        deadline = time.monotonic() + timeout
-        missing: list[str] = []
-        while time.monotonic() < deadline:
-            missing = self.not_ready(since)
-            if not missing:
-                if self.api_is_ready():
-                    return
-                missing = ["the API server"]
-            SYSTEM_CLOCK.sleep(0.5)  # poll interval
-        raise Refusal(
-            f"The cluster did not become ready within {timeout:.0f} s: {', '.join(missing[:5])}.",
-            "Check `holdfast kubectl get pods,events -A`, then run `holdfast up` again.",
-            ExitCode.PLATFORM_FAILED,
-        )
+    def not_ready(self) -> list[str]:
+        """Return the names of the nodes and add-ons that are not ready."""
+        return readiness.not_ready(self.containers.folders.kubeconfig, self._node_names)
 
-    def not_ready(self, since: float = 0.0) -> list[str]:
-        """Return the names of the nodes and add-ons that are not ready, ignoring any status older than `since`."""
-        kinds = ("nodes", "pods", "deployments", "daemonsets")
-        try:
-            objects = api.list_objects(self.containers.folders.kubeconfig, kinds, within=_POLL_TIMEOUT_S)
-        except ApiError as error:
-            return [f"the API server ({error.message})"]
-        return readiness.unready_components(objects, [node.name for node in self.containers.nodes], since)
+    @property
+    def _node_names(self) -> list[str]:
+        return [node.name for node in self.containers.nodes]

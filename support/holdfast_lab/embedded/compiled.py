@@ -12,8 +12,8 @@ from holdfast.base.progress import ProgressReporter
 from holdfast.programs import toolchain
 from holdfast.programs.cache import build_once, digest
 from holdfast_lab.embedded import ingress, programs
-from holdfast_lab.embedded.images import BASE_IMAGE, PREFIX, Recipe
 from holdfast_lab.embedded.layout import CONTROL_PLANE, NODE_PROGRAMS, Folders
+from holdfast_lab.recipes import BASE_IMAGE, PREFIX, Recipe
 
 _SCRATCH = 'FROM scratch\nENV PATH="/usr/local/bin:/usr/bin:/bin"\n'  # for a static program: no shell, no library
 

@@ -36,6 +36,10 @@ _FOR_MMDEBSTRAP = ("mmdebstrap", "debian-archive-keyring")
 DISK_COLD_GIB = 12
 DISK_WARM_GIB = 5
 MEMORY_GIB = 5  # an idle cluster with the largest example uses about 4
+_ALTERNATIVES = (
+    "Or install Docker, with which HOLDFAST_PLATFORM=auto needs no root. "
+    "To test an existing cluster, set HOLDFAST_CONTEXT."
+)
 
 
 def _is_installed(program: str) -> bool:
@@ -53,8 +57,18 @@ def require_root() -> None:
     if os.geteuid() != 0:
         raise Refusal(
             "The embedded platform needs root, because its nodes are privileged containers.",
-            "Run it with sudo, or set HOLDFAST_CONTEXT to test an existing cluster.",
+            f"Run it with sudo. {_ALTERNATIVES}",
             ExitCode.NOT_ROOT,
+        )
+
+
+def require_package_manager() -> None:
+    """Raise Refusal if required packages are missing, and there is no apt-get to install them."""
+    if (missing := missing_packages()) and not shutil.which("apt-get"):
+        raise Refusal(
+            f"Required packages are missing, and this host has no apt-get to install them: {', '.join(missing)}.",
+            f"Install them manually. {_ALTERNATIVES}",
+            ExitCode.BUILD_FAILED,
         )
 
 
@@ -94,12 +108,6 @@ def _install(missing: Sequence[str], steps: ProgressReporter, *, update: bool) -
     """Install packages with apt-get, after `apt-get update` if `update` is set. Raises Refusal on failure."""
     if not missing:
         return
-    if not shutil.which("apt-get"):
-        raise Refusal(
-            f"Required packages are missing, and this host has no apt-get to install them: {', '.join(missing)}.",
-            "Install them manually, or set HOLDFAST_CONTEXT to test an existing cluster.",
-            ExitCode.BUILD_FAILED,
-        )
     with steps.step(f"installing Debian packages: {' '.join(missing)}", usually_s=30):
         environment = {"DEBIAN_FRONTEND": "noninteractive"}
         try:

@@ -1,25 +1,29 @@
-"""Builds container images without a registry, and archives of them that nodes import."""
+"""Builds the embedded cluster's images with buildah and without a registry, as archives that nodes import."""
 
 from __future__ import annotations
 
-import shutil
-import sys
-import tempfile
 import threading
-from collections.abc import Callable, Iterator, Sequence
-from contextlib import contextmanager
-from dataclasses import dataclass, field, replace
+from collections.abc import Callable, Sequence
+from concurrent.futures import ThreadPoolExecutor
+from dataclasses import replace
 from pathlib import Path
 
-from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.progress import ProgressReporter
 from holdfast.clusters.base import ImageArchive
-from holdfast.programs import toolchain
 from holdfast.programs.cache import build_once, digest, keep_newest, mark_if_new
-from holdfast.programs.commands import CommandFailed, run
-from holdfast_lab.embedded import programs
+from holdfast.programs.commands import run
+from holdfast.programs.toolchain import HOST_ARCHITECTURE
 from holdfast_lab.embedded.layout import RUN_DIR, Folders
 from holdfast_lab.embedded.podman import Podman
+from holdfast_lab.recipes import (
+    BASE_IMAGE,
+    BASE_PACKAGES,
+    PARALLEL_BUILDS,
+    ImageSet,
+    Recipe,
+    build_context,
+    explain_build_failure,
+)
 
 DEBIAN = "bookworm"
 # Man pages, documentation and translations are a third of a small system, and useless in a container.
@@ -31,55 +35,13 @@ DPKG_EXCLUDE_FLAGS = [
     f"--extract-hook=printf '{_DPKG_SETTINGS}' > \"$1/etc/dpkg/dpkg.cfg.d/excludes\"",
     *(f'--customize-hook=rm -rf "$1{folder}"/*' for folder in _EXCLUDED_FOLDERS),
 ]
-BASE_PACKAGES = (
-    "bash",
-    "ca-certificates",
-    "curl",
-    "iproute2",
-    "procps",
-    "python3-minimal",
-    "python3",
-    "tini",
-    "util-linux",
-)
 NODE_PACKAGES = (
     *("containerd", "crun", "containernetworking-plugins", "tini", "openssl"),
     *("iptables", "nftables", "ipset", "conntrack", "iproute2", "iputils-ping", "socat", "ethtool"),
     *("procps", "kmod", "util-linux", "mount", "e2fsprogs"),
 )
-PREFIX = "localhost/holdfast"  # of the images of the platform itself
-BASE_IMAGE = f"{PREFIX}/base"
+_TYPICAL_BUILD_S = 30.0  # for one image
 _BASE_LOCK = threading.RLock()  # archives are built in parallel, but each shared base image is built only once
-
-
-@dataclass(frozen=True)
-class Recipe:
-    """The instructions for building one image: its names, its Containerfile and its build context.
-
-    `files` maps a path in the build context to the file or folder to copy there. `requirements` is installed on this
-    host into the context's `packages/`, so that the build needs no package index. `program` is compiled and copied into
-    the context under its name. `base` is the recipe of the FROM image, if holdfast builds that too.
-    """
-
-    names: Sequence[str]
-    containerfile: str
-    files: dict[str, Path] = field(default_factory=dict)
-    requirements: Path | None = None
-    program: programs.Program | None = None
-    base: Recipe | None = None
-
-    def key(self) -> str:
-        """Return a cache key that changes whenever an input of the image does."""
-        inputs: list[str | bytes | Path] = [self.containerfile]
-        for name, path in sorted(self.files.items()):
-            inputs += [name, path]
-        if self.requirements:
-            inputs.append(self.requirements)
-        if self.program:
-            inputs.append(programs.cache_key(self.program))
-        if self.base:
-            inputs.append(self.base.key())
-        return digest(inputs)
 
 
 def build_store(folders: Folders) -> Podman:
@@ -108,7 +70,7 @@ def node_root(folders: Folders, steps: ProgressReporter) -> Path:
     if not target.exists():
         with (
             steps.step("building the nodes' root folder from Debian packages", usually_s=60),
-            _explain_build_failure("The nodes' root folder"),
+            explain_build_failure("The nodes' root folder"),
         ):
             build_once(target, lambda unfinished: _bootstrap_debian(unfinished, "essential", NODE_PACKAGES))
     return target
@@ -127,7 +89,7 @@ def base_archive(folders: Folders, steps: ProgressReporter) -> Path:
     if not target.exists():
         with (
             steps.step("building the base image from Debian packages", usually_s=70),
-            _explain_build_failure("The base image"),
+            explain_build_failure("The base image"),
         ):
             build_once(target, build)
     return target
@@ -149,32 +111,11 @@ def _image_exists(name: str, store: Podman) -> bool:
     return run(command, env=store.env(), check=False).returncode == 0
 
 
-def _install_wheels(requirements: Path, packages: Path) -> None:
-    """Install exactly the listed packages for Debian 12's Python 3.11, as wheels so that nothing is compiled."""
-    flags = ["--quiet", "--no-deps", "--python-version", "3.11", "--only-binary", ":all:", "--link-mode", "copy"]
-    flags += ["--no-compile-bytecode"]  # each Containerfile compiles them with the image's own Python
-    flags += ["--python", sys.executable]  # uv needs an interpreter, and the PATH may have none
-    run([*toolchain.uv_command(), "pip", "install", *flags, "--target", packages, "-r", requirements])
-
-
-def _build_image(recipe: Recipe, store: Podman, folders: Folders, steps: ProgressReporter) -> None:
-    """Assemble the recipe's build context in a temporary folder, and build the image with buildah."""
+def _build_image(recipe: Recipe, store: Podman, steps: ProgressReporter) -> None:
+    """Build an image with buildah, after the image that it is based on."""
     if recipe.base:
-        _ensure_parent_image(recipe.base, store, folders, steps)
-    with tempfile.TemporaryDirectory(prefix="holdfast-image-") as name:
-        context = Path(name)
-        for relative_path, source in recipe.files.items():
-            target = context / relative_path
-            target.parent.mkdir(parents=True, exist_ok=True)
-            if source.is_dir():
-                shutil.copytree(source, target, symlinks=True, ignore=shutil.ignore_patterns("__pycache__"))
-            else:
-                shutil.copy2(source, target)
-        if recipe.requirements:
-            _install_wheels(recipe.requirements, context / "packages")
-        if recipe.program:
-            shutil.copy2(programs.build(recipe.program, folders, steps), context / recipe.program.name)
-        (context / "Containerfile").write_text(recipe.containerfile)
+        _ensure_parent_image(recipe.base, store, steps)
+    with build_context(recipe, HOST_ARCHITECTURE, steps) as context:
         tags: list[str] = []
         for image_name in recipe.names:
             tags += ["--tag", image_name]
@@ -183,14 +124,25 @@ def _build_image(recipe: Recipe, store: Podman, folders: Folders, steps: Progres
         run(["buildah", *store.storage_flags(), "bud", *flags, context], env=store.env())
 
 
-def _ensure_parent_image(recipe: Recipe, store: Podman, folders: Folders, steps: ProgressReporter) -> None:
+def _ensure_parent_image(recipe: Recipe, store: Podman, steps: ProgressReporter) -> None:
     """Build an image that other images are based on, unless one tagged with the same cache key exists."""
     name_with_key = f"{recipe.names[0].rpartition(':')[0]}:{digest([recipe.key(), Path(__file__)])}"
     with _BASE_LOCK:
         if _image_exists(name_with_key, store):
             store("tag", name_with_key, *recipe.names)
         else:
-            _build_image(replace(recipe, names=[*recipe.names, name_with_key]), store, folders, steps)
+            _build_image(replace(recipe, names=[*recipe.names, name_with_key]), store, steps)
+
+
+def archives(image_sets: Sequence[ImageSet], folders: Folders, steps: ProgressReporter) -> list[ImageArchive]:
+    """Return an archive for each set of images, building the missing ones in parallel."""
+
+    def archive_of(images: ImageSet) -> ImageArchive:
+        key, usually_s = digest([images.key(), Path(__file__)]), _TYPICAL_BUILD_S * len(images.recipes)
+        return archive(images.name, lambda: images.recipes, key, folders, steps, usually_s)
+
+    with ThreadPoolExecutor(max_workers=PARALLEL_BUILDS) as pool:
+        return list(pool.map(archive_of, image_sets))
 
 
 def archive(
@@ -209,7 +161,7 @@ def archive(
     if not target.exists():
         with (
             steps.step(f"building the images of {name}", usually_s=usually_s),
-            _explain_build_failure(f"The images of {name}"),
+            explain_build_failure(f"The images of {name}"),
         ):
             build_once(target, lambda unfinished: _build_and_save(recipes(), unfinished, folders, steps))
             keep_newest(target, f"{name}-*.tar")
@@ -223,21 +175,7 @@ def _build_and_save(recipes: Sequence[Recipe], target: Path, folders: Folders, s
     _ensure_base(store, folders, steps)
     names: list[str] = []
     for recipe in recipes:
-        _build_image(recipe, store, folders, steps)
+        _build_image(recipe, store, steps)
         names.extend(recipe.names)
     flags = ["--quiet", "--format", "docker-archive", "--multi-image-archive"]
     store("save", *flags, "--output", target, *names, within=None)
-
-
-@contextmanager
-def _explain_build_failure(artifact: str) -> Iterator[None]:
-    """Turn a failed build command into a `Refusal` that names the artifact and says what to do."""
-    try:
-        yield
-    except CommandFailed as error:
-        raise Refusal(
-            f"{artifact} could not be built: {error}.",
-            "Check that the package servers respond and that the disk has free space, then run the same command "
-            "again. Finished builds are cached.",
-            ExitCode.BUILD_FAILED,
-        ) from error

@@ -18,6 +18,12 @@ SOCKET = "unix:///run/containerd/containerd.sock"
 NOT_READY_AFTER_S = 16
 # Seconds before pods are evicted from a NotReady node (default: 300). Short, so that a test can see them move.
 EVICT_AFTER_S = 30
+# The kubelet's restart back-off is at most 5 s (default: 10 s, doubling to 5 min): tests kill containers on purpose,
+# and a back-off from an earlier run would be measured as slow recovery.
+RESTART_SETTINGS: Document = {
+    "crashLoopBackOff": {"maxContainerRestartPeriod": "5s"},
+    "featureGates": {"KubeletCrashLoopBackOffMax": True},  # off by default before 1.35
+}
 # The CPU requests of the control plane's pods. Their node gets this much extra: with an equal share, it would have no
 # room for the pods of a failed node.
 _CONTROL_PLANE_MILLICORES = 220
@@ -166,10 +172,7 @@ def kubelet_settings(nodes: int = 1) -> Document:
         "nodeStatusUpdateFrequency": "4s",  # report status changes just as often
         "nodeStatusReportFrequency": "5m",  # the default, which setting the line above would otherwise override
         "systemReserved": reserved,
-        # Restart back-off of at most 5 s (default: 10 s, doubling to 5 min): tests kill containers on purpose, and a
-        # back-off from an earlier run would be measured as slow recovery.
-        "crashLoopBackOff": {"maxContainerRestartPeriod": "5s"},
-        "featureGates": {"KubeletCrashLoopBackOffMax": True},  # off by default before 1.35
+        **RESTART_SETTINGS,
         "serializeImagePulls": False,
         "shutdownGracePeriod": "0s",
         "resolvConf": "/opt/holdfast/resolv.conf",

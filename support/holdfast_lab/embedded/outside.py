@@ -16,7 +16,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from holdfast.base.progress import ProgressReporter
-from holdfast_lab.embedded import network, system_images
+from holdfast_lab.embedded import images, network, system_images
 from holdfast_lab.embedded.nodes import NODES_CGROUP, NodeContainers, move_conmon_to_nodes_cgroup
 
 
@@ -94,11 +94,12 @@ class ExternalServerManager:
     def _ensure_image(self, server: ExternalServerSpec) -> str:
         """Load the server's image into podman if necessary, and return its name, tagged with the archive's digest."""
         podman = self.containers.podman
-        name, archive = system_images.common_image(server.image, ProgressReporter())
+        image_set = system_images.common(server.image)
+        (archive,) = images.archives([image_set], self.containers.folders, ProgressReporter())
         tagged_name = f"localhost/outside/{server.image}:{archive.digest}"
         if not podman("images", "--quiet", tagged_name).strip():
             podman("load", "--quiet", "--input", archive.path, within=None)
-            podman("tag", name, tagged_name)
+            podman("tag", image_set.recipes[0].names[0], tagged_name)
         return tagged_name
 
     def stop(self, servers: Sequence[ExternalServerSpec]) -> None:

@@ -5,10 +5,11 @@ from __future__ import annotations
 import json
 import os
 import shutil
+import tempfile
 import time
 from collections.abc import Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import contextmanager
+from contextlib import contextmanager, nullcontext
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
@@ -16,13 +17,13 @@ from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.files import write_atomically
 from holdfast.base.progress import ProgressReporter
 from holdfast.clusters import fault_log
-from holdfast.clusters.base import Archives, ClusterStatus, HostPrerequisite, ImageArchive, NodeState
+from holdfast.clusters.base import ClusterStatus, HostPrerequisite, ImageArchive, NodeState
 from holdfast.kube.client import Cluster
 from holdfast.observer.install import ensure_namespace
 from holdfast.programs import cache, conda
 from holdfast.programs.cache import digest
 from holdfast.programs.commands import run
-from holdfast_lab.embedded import addons, host, images, network, platform_images, routes, seed
+from holdfast_lab.embedded import addons, host, images, network, platform_images, readiness, routes, seed
 from holdfast_lab.embedded.cluster import EmbeddedCluster
 from holdfast_lab.embedded.compiled import Compiled
 from holdfast_lab.embedded.engine import PodmanEngine
@@ -31,6 +32,7 @@ from holdfast_lab.embedded.nodes import NodeContainers, unmount_below
 from holdfast_lab.embedded.outside import ExternalServerManager
 from holdfast_lab.embedded.routes import InstallRoute
 from holdfast_lab.node_faults import ContainerNodeFaults, cancel_all_timers
+from holdfast_lab.recipes import ImageSets
 
 DEFAULT_NODES = 3  # if one node fails, two are left to take over its pods
 _RECORD_KEYS = {"nodes", "made_of", "complete"}
@@ -104,9 +106,20 @@ class EmbeddedProvider:
         files = [HERE / "manifests", HERE / "addons.py", HERE / "ingress.py", *addons.AGENTS.values()]
         return digest([*files, *self._add_on_files()])
 
-    def up(self, nodes: int = DEFAULT_NODES, archives: Archives = lambda: ()) -> None:
-        """Create, restart or repair the cluster, and load the images that `archives()` returns."""
+    def require_host(self) -> None:
         host.require_root()
+        host.require_package_manager()
+
+    def runs_on_this_machine(self) -> bool:
+        return True
+
+    def up(self, nodes: int = DEFAULT_NODES, image_sets: ImageSets = tuple) -> None:
+        """Create, restart or repair the cluster, and build and load these images."""
+
+        def archives() -> list[ImageArchive]:
+            return images.archives(image_sets(), self.folders, self.steps)
+
+        self.require_host()
         RUN_DIR.mkdir(parents=True, exist_ok=True)
         self._require_no_other_cluster()
         with host.cluster_lock(self.steps):
@@ -221,7 +234,7 @@ class EmbeddedProvider:
             cluster.label_zones()
         if cluster_exists and not add_ons_current and platform_images.has_metrics(self.folders):
             with self.steps.step("waiting for the first metrics", usually_s=25):
-                cluster.wait_for_metrics()
+                readiness.wait_for_metrics(self.kubeconfig)
         if cluster_exists and not nodes_were_running:
             self._record_downtime(since=last_write, until=started)
         self._write_record(nodes, root, route, complete=True, add_ons=self._add_ons_digest())
@@ -252,15 +265,30 @@ class EmbeddedProvider:
         }
         write_atomically(self.folders.cluster_file, json.dumps(record))
 
+    def load(self, archive: Path) -> None:
+        host.require_root()
+        cluster = self.cluster()
+        with tempfile.NamedTemporaryFile(dir=self.folders.archives, prefix=".user-") as copy:
+            shutil.copyfile(archive, copy.name)
+            for node in cluster.containers.nodes:
+                cluster.import_file(node, Path(copy.name).name)
+
+    def _has_files_of_root(self) -> bool:
+        """Return whether a cluster or the podman storage of its builds exists. Removing them needs root."""
+        return bool(self._read_record()) or cache.is_marked(images.build_store(self.folders).root)
+
     def down(self) -> None:
         """Remove the cluster."""
+        if os.geteuid() != 0 and not self._has_files_of_root():
+            self.steps.say("there is no cluster")
+            return
         with self._host_reserved(), self.steps.step("removing the cluster", usually_s=3):
             self._remove()
             self._remove_interrupted_builds()
 
     def purge(self) -> None:
         """Delete the cached programs and images. Raises Refusal while an embedded cluster runs on them."""
-        with self._host_reserved():
+        with self._host_reserved() if self._has_files_of_root() else nullcontext():
             if self._read_record():
                 raise Refusal(
                     "The cache was kept, because the embedded cluster needs it.",

@@ -3,18 +3,18 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from concurrent.futures import Future, ThreadPoolExecutor
 from pathlib import Path
 
 from holdfast.base.errors import Refusal
 from holdfast.base.progress import ProgressReporter
-from holdfast.clusters.base import Archives, ImageArchive
+from holdfast.clusters.base import ImageArchive
 from holdfast.programs.cache import digest
 from holdfast_lab.embedded import host, images, programs, routes, seed
-from holdfast_lab.embedded.images import BASE_IMAGE, PREFIX, Recipe
 from holdfast_lab.embedded.layout import HERE, Folders
 from holdfast_lab.embedded.routes import InstallRoute
+from holdfast_lab.recipes import BASE_IMAGE, PREFIX, ImageSet, Recipe
 
 _NICE_INCREMENT = 5  # a third of the usual CPU weight, so that other programs on the host cannot starve a build
 _COMMON_RECIPES = (
@@ -38,7 +38,7 @@ def prepare(
     candidates: Sequence[InstallRoute],
     folders: Folders,
     steps: ProgressReporter,
-    archives: Archives = tuple,
+    archives: Callable[[], object] = tuple,
     *,
     nodes: bool = False,
 ) -> InstallRoute:
@@ -94,16 +94,17 @@ def has_metrics(folders: Folders) -> bool:
 
 def cluster_archives(route: InstallRoute, folders: Folders, steps: ProgressReporter) -> Sequence[ImageArchive]:
     """Return the image archives of Kubernetes and the add-ons, building them if needed."""
-    archives = [_archive(route, folders, steps)]
-    if has_metrics(folders):
-        key = digest([_METRICS_SERVER.key(), HERE / "images.py"])
-        archives.append(images.archive("metrics-server", lambda: [_METRICS_SERVER], key, folders, steps, usually_s=5))
-    return archives
+    return [_archive(route, folders, steps), *images.archives(optional_images(folders), folders, steps)]
+
+
+def optional_images(folders: Folders) -> list[ImageSet]:
+    """Return the images of the optional add-ons whose programs have been built."""
+    return [ImageSet("metrics-server", [_METRICS_SERVER])] if has_metrics(folders) else []
 
 
 def _archive(route: InstallRoute, folders: Folders, steps: ProgressReporter) -> ImageArchive:
     """Return the archive of all the cluster's images except metrics-server, building it if needed."""
-    key = digest([route.key(), HERE / "images.py", Path(__file__)])
+    key = digest([route.key(), HERE / "images.py", HERE.parent / "recipes.py", Path(__file__)])
     return images.archive(
         "platform", lambda: [*route.recipes(steps), *_COMMON_RECIPES], key, folders, steps, usually_s=40
     )

@@ -11,8 +11,9 @@ import yaml
 from holdfast.base.progress import ProgressReporter
 from holdfast.programs import conda
 from holdfast.programs.cache import digest
-from holdfast_lab.embedded.images import BASE_IMAGE, PREFIX, Recipe
+from holdfast_lab.embedded import addons
 from holdfast_lab.embedded.layout import API_PORT, CONTROL_PLANE, HERE, Folders
+from holdfast_lab.recipes import BASE_IMAGE, PREFIX, Recipe
 
 # Kubernetes up to the minor version of the compiled route, which is known to run on Debian 12's containerd. Traefik
 # from 3.7 on has the retry option that manifests/traefik.yaml sets.
@@ -73,12 +74,11 @@ class Prebuilt:
         ]
 
     def ingress_manifests(self, control_plane: str) -> list[dict[str, Any]]:
-        """Return Traefik's manifests. If `control_plane` is set, Traefik uses that address for the API server."""
-        manifests = list(yaml.safe_load_all((HERE / "manifests" / "traefik.yaml").read_text()))
-        if control_plane:  # after a power cut, the API server's address works sooner than its Service
-            (daemon_set,) = (manifest for manifest in manifests if manifest["kind"] == "DaemonSet")
-            daemon_set["spec"]["template"]["spec"]["containers"][0]["env"] += [
-                {"name": "KUBERNETES_SERVICE_HOST", "value": control_plane},
-                {"name": "KUBERNETES_SERVICE_PORT", "value": str(API_PORT)},
-            ]
+        """Return Traefik's manifests. After a power cut, the API server's address works sooner than its Service."""
+        manifests = list(yaml.safe_load_all((HERE / "manifests" / addons.TRAEFIK).read_text()))
+        (daemon_set,) = (manifest for manifest in manifests if manifest["kind"] == "DaemonSet")
+        daemon_set["spec"]["template"]["spec"]["containers"][0]["env"] += [
+            {"name": "KUBERNETES_SERVICE_HOST", "value": control_plane},
+            {"name": "KUBERNETES_SERVICE_PORT", "value": str(API_PORT)},
+        ]
         return manifests

@@ -50,6 +50,16 @@ CONTOUR = _program(
     "contour", f"{CONTOUR_MODULE}/cmd/contour", 20, module="kubernetes", patch=_TRACKER, tags="disable_pgv"
 )
 ALL = (KUBE, COREDNS, CONTOUR)
+# For a cluster in Docker, if the host lacks them.
+KIND = _program("kind", "sigs.k8s.io/kind", 40, runs_in_container=False)
+KUBECTL = _program(
+    "kubectl",
+    "k8s.io/kubernetes/cmd/kubectl",
+    150,
+    module="kubernetes",
+    link_flags=_KUBE_FLAGS,
+    runs_in_container=False,
+)
 # Optional programs (see support/holdfast_lab/optional.py).
 METRICS_SERVER = _program("metrics-server", "sigs.k8s.io/metrics-server/cmd/metrics-server", 150)
 JAEGER = _program("jaeger", "github.com/jaegertracing/jaeger/cmd/jaeger", 300)

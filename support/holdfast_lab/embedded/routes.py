@@ -11,9 +11,9 @@ from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.progress import ProgressReporter
 from holdfast.programs import conda
 from holdfast_lab.embedded.compiled import Compiled
-from holdfast_lab.embedded.images import Recipe
 from holdfast_lab.embedded.layout import Folders
 from holdfast_lab.embedded.prebuilt import Prebuilt
+from holdfast_lab.recipes import Recipe
 
 VARIABLE = "HOLDFAST_ROUTE"
 
@@ -57,7 +57,7 @@ class InstallRoute(Protocol):
         """Return the build recipes of the container images for the route's programs."""
 
     def ingress_manifests(self, control_plane: str) -> list[dict[str, Any]]:
-        """Return the ingress controller's manifests. `control_plane` is that node's IP address, or "" if unknown."""
+        """Return the ingress controller's manifests. `control_plane` is that node's IP address."""
 
 
 def all_routes(folders: Folders) -> dict[str, InstallRoute]:

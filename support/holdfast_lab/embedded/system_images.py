@@ -1,42 +1,38 @@
-"""Builds the container images of the example systems and of holdfast's own pods.
+"""Reads which container images the example systems and holdfast's own pods need.
 
-The images of one system go into one archive, where they share layers. The observer and each image that several systems
-use have separate archives, so that nodes import them only once.
+The images of one system form one set, in which they share layers. The observer and each image that several systems use
+are sets of their own, so that they are built and loaded only once.
 """
 
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Sequence
-from concurrent.futures import ThreadPoolExecutor
-from dataclasses import dataclass
-from functools import partial
+from collections.abc import Sequence
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
-from holdfast.base.paths import examples_dir, package_dir
+from holdfast.base.paths import cache_dir, examples_dir, package_dir
 from holdfast.base.progress import ProgressReporter
 from holdfast.base.yaml_files import read_shipped
-from holdfast.clusters.base import ImageArchive
 from holdfast.programs import conda
-from holdfast.programs.cache import build_once, digest
-from holdfast_lab.embedded import images, maven, programs
-from holdfast_lab.embedded.layout import HERE, Folders
+from holdfast.programs.toolchain import HOST_ARCHITECTURE
+from holdfast_lab.embedded import maven, programs
+from holdfast_lab.embedded.layout import Folders
+from holdfast_lab.recipes import ImageSet, Recipe
 
 COMMON = examples_dir() / "common"
 OBSERVER = package_dir() / "observer"
-USUALLY_S = 30.0  # for one image
 # The values that `program` can have in images.yaml.
 PROGRAMS = {program.name: program for program in (programs.JAEGER, *programs.OPERATORS, programs.DAPRD)}
 CONDA_PROGRAMS = {"seaweedfs": ("seaweedfs>=4.18,<5",)}  # optional programs from conda-forge
-_PARALLEL_BUILDS = 3  # a build spends about half its time waiting for the package server and the disk
 
 
-def recipe(folder: Path, entry: dict[str, Any]) -> images.Recipe:
+def recipe(folder: Path, entry: dict[str, Any]) -> Recipe:
     """Return the build recipe for an entry of images.yaml. The entry's paths are relative to `folder`."""
     requirements, program = entry.get("requirements"), entry.get("program")
     containerfile = (folder / entry["containerfile"]).read_text()
-    return images.Recipe(
+    return Recipe(
         names=entry["names"],
         containerfile=containerfile,
         files={inside: folder / source for inside, source in entry.get("files", {}).items()},
@@ -46,7 +42,7 @@ def recipe(folder: Path, entry: dict[str, Any]) -> images.Recipe:
     )
 
 
-def _base_recipe(containerfile: str) -> images.Recipe | None:
+def _base_recipe(containerfile: str) -> Recipe | None:
     """Return the recipe of a Containerfile's FROM image if that is one of the examples' common images, or None."""
     base_image = re.findall(r"^FROM (\S+)", containerfile, re.MULTILINE)[0]
     return next(
@@ -59,79 +55,37 @@ def read_images_yaml(folder: Path) -> Any:
     return read_shipped(folder / "images.yaml")
 
 
-def _build_archive(name: str, recipes: Sequence[images.Recipe], steps: ProgressReporter) -> ImageArchive:
-    """Return an archive with the recipes' images, building it unless it is cached."""
-    # The image names are part of the cache key, so that a new tag also reaches the nodes.
-    image_names: list[str] = []
-    for image in recipes:
-        image_names.extend(image.names)
-    key = digest([*(image.key() for image in recipes), *image_names, HERE / "images.py"])
-    return images.archive(
-        name, lambda: recipes, key, Folders.for_current_user(), steps, usually_s=USUALLY_S * len(recipes)
-    )
-
-
-def _archive_builders(folder: Path, steps: ProgressReporter) -> dict[str, Callable[[], ImageArchive]]:
-    """Return a build function for each image archive of the system in `folder`, by archive name.
+def of_system(folder: Path, steps: ProgressReporter) -> list[ImageSet]:
+    """Return the images of the system in `folder`, downloading the packages that they include.
 
     Common images and `only_with` entries are left out if their optional program has not been added.
     """
-    builders: dict[str, Callable[[], ImageArchive]] = {}
-    system_entries: list[dict[str, Any]] = []
+    image_sets: list[ImageSet] = []
+    own_recipes: list[Recipe] = []
     for entry in read_images_yaml(folder):
         if "common" in entry:
-            for name in entry["common"]:
-                image = recipe(COMMON, read_images_yaml(COMMON)[name])
-                if _can_be_built(image):
-                    builders[f"common-{name}"] = partial(_build_archive, f"common-{name}", [image], steps)
+            image_sets += filter(_can_be_built, map(common, entry["common"]))
         elif "only_with" not in entry or environment_of(entry["only_with"]).is_installed():
-            system_entries.append(entry)
-    system_name = folder.name.replace("_", "-")
-
-    def build_system_archive() -> ImageArchive:
-        return _build_archive(
-            system_name, [_recipe_with_packages(folder, entry, steps) for entry in system_entries], steps
-        )
-
-    if system_entries:
-        builders[system_name] = build_system_archive
-    return builders
+            downloads = packages(folder, entry)
+            for source in downloads.values():
+                source.install(steps)  # the versions are part of the image's cache key
+            own_recipes.append(replace(recipe(folder, entry), downloads=downloads))
+    if own_recipes:
+        image_sets.append(ImageSet(folder.name.replace("_", "-"), own_recipes))
+    return image_sets
 
 
-@dataclass(frozen=True, kw_only=True)
-class _RecipeWithPackages(images.Recipe):
-    """An image recipe that includes downloaded packages, and stores its cache key in a file.
-
-    Every command needs the key several times, and hashing the packages takes seconds.
-    """
-
-    key_file: Path
-
-    def key(self) -> str:
-        """Return the image's cache key, which is computed once and then read from `key_file`."""
-        return build_once(self.key_file, self._write_key).read_text()
-
-    def _write_key(self, file: Path) -> None:
-        file.write_text(super().key())
+def with_observer(folders: Sequence[Path], steps: ProgressReporter) -> list[ImageSet]:
+    """Return the images of the observer and of the systems in these folders, without duplicates."""
+    image_sets = [ImageSet("observer", [recipe(OBSERVER, entry) for entry in read_images_yaml(OBSERVER)])]
+    for folder in folders:
+        image_sets += of_system(folder, steps)
+    return list({images.name: images for images in image_sets}.values())
 
 
-def _recipe_with_packages(folder: Path, entry: dict[str, Any], steps: ProgressReporter) -> images.Recipe:
-    """Download the packages that an images.yaml entry needs, and return its build recipe.
-
-    The packages appear in the folders `conda` and `maven` of the build context.
-    """
-    image = recipe(folder, entry)
-    sources = packages(folder, entry)
-    for source in sources.values():
-        source.install(steps)
-    if not sources:
-        return image
-    files = image.files | {key: source.prefix for key, source in sources.items()}
-    versions = [image.key()]
-    for source in sources.values():
-        versions += [source.prefix.name, *source.builds()]
-    key_file = Folders.for_current_user().cache / "keys" / digest(versions)
-    return _RecipeWithPackages(**{**vars(image), "files": files}, key_file=key_file)
+def common(name: str) -> ImageSet:
+    """Return one of the examples' common images, such as "postgres"."""
+    return ImageSet(f"common-{name}", [recipe(COMMON, read_images_yaml(COMMON)[name])])
 
 
 def packages(folder: Path, entry: dict[str, Any]) -> dict[str, conda.Environment | maven.Jars]:
@@ -140,12 +94,10 @@ def packages(folder: Path, entry: dict[str, Any]) -> dict[str, conda.Environment
     The entry's `conda` is either a list of specs or the name of an optional program.
     """
     sources: dict[str, conda.Environment | maven.Jars] = {}
-    cache = Folders.for_current_user().cache
     if specs := entry.get("conda"):
-        is_program = isinstance(specs, str)
-        sources["conda"] = environment_of(specs) if is_program else conda.Environment(folder.name, specs, cache)
+        sources["conda"] = environment_of(specs) if isinstance(specs, str) else _for_images(folder.name, specs)
     if specs := entry.get("maven"):
-        sources["maven"] = maven.Jars(folder.name, specs, cache)
+        sources["maven"] = maven.Jars(folder.name, specs, cache_dir())
     return sources
 
 
@@ -165,37 +117,14 @@ def packages_of(setup: str) -> Path:
 
 def environment_of(program: str) -> conda.Environment:
     """Return the conda environment of an optional program, whether or not it has been installed yet."""
-    return conda.Environment(program, CONDA_PROGRAMS[program], Folders.for_current_user().cache)
+    return _for_images(program, CONDA_PROGRAMS[program])
 
 
-def _can_be_built(image: images.Recipe) -> bool:
-    """Return whether the image needs no Go program, or needs one that is already compiled."""
-    return image.program is None or programs.path_of(image.program, Folders.for_current_user()).exists()
+def _for_images(name: str, specs: Sequence[str]) -> conda.Environment:
+    return conda.Environment(name, specs, cache_dir(), linux_architecture=HOST_ARCHITECTURE)
 
 
-def archives(folder: Path, steps: ProgressReporter) -> list[ImageArchive]:
-    """Return the image archives of the system in `folder`, building any that are not cached."""
-    return [build() for build in _archive_builders(folder, steps).values()]
-
-
-def common_image(name: str, steps: ProgressReporter) -> tuple[str, ImageArchive]:
-    """Return the image name and archive of one of the examples' common images, building it unless it is cached."""
-    image = recipe(COMMON, read_images_yaml(COMMON)[name])
-    return image.names[0], _build_archive(f"common-{name}", [image], steps)
-
-
-def archives_with_observer(folders: Sequence[Path], steps: ProgressReporter) -> list[ImageArchive]:
-    """Return the image archives of the observer and of the systems in these folders, without duplicates.
-
-    Missing archives are built in parallel.
-    """
-    builders: dict[str, Callable[[], ImageArchive]] = {"observer": partial(observer, steps)}
-    for folder in folders:
-        builders |= _archive_builders(folder, steps)
-    with ThreadPoolExecutor(max_workers=_PARALLEL_BUILDS) as pool:
-        return list(pool.map(lambda build: build(), builders.values()))
-
-
-def observer(steps: ProgressReporter) -> ImageArchive:
-    """Return the image archive for holdfast's own pods, building it unless it is cached."""
-    return _build_archive("observer", [recipe(OBSERVER, entry) for entry in read_images_yaml(OBSERVER)], steps)
+def _can_be_built(images: ImageSet) -> bool:
+    """Return whether every Go program that the images need is already compiled."""
+    needed = [image.program for image in images.recipes if image.program]
+    return all(programs.path_of(program, Folders.for_current_user()).exists() for program in needed)

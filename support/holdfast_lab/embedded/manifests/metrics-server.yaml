@@ -53,7 +53,11 @@ spec:
     spec:
       serviceAccountName: metrics-server
       priorityClassName: system-cluster-critical
-      nodeSelector: {node-role.kubernetes.io/control-plane: ""}
+      affinity:
+        nodeAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            nodeSelectorTerms:
+              - matchExpressions: [{key: node-role.kubernetes.io/control-plane, operator: Exists}]
       containers:
         - name: metrics-server
           image: localhost/holdfast/metrics-server:1

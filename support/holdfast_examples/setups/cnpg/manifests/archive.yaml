@@ -26,7 +26,11 @@ spec:
   template:
     metadata: {labels: {app: archive}}
     spec:
-      nodeSelector: {node-role.kubernetes.io/control-plane: ""}   # so that it survives the loss of the primary's node
+      affinity:
+        nodeAffinity:   # so that it survives the loss of the primary's node
+          requiredDuringSchedulingIgnoredDuringExecution:
+            nodeSelectorTerms:
+              - matchExpressions: [{key: node-role.kubernetes.io/control-plane, operator: Exists}]
       automountServiceAccountToken: false
       securityContext: {runAsUser: 10001, runAsGroup: 10001, fsGroup: 10001}
       terminationGracePeriodSeconds: 10

@@ -10,7 +10,11 @@ metadata: {name: cnpg-controller-manager, namespace: cnpg-system}
 spec:
   template:
     spec:
-      nodeSelector: {node-role.kubernetes.io/control-plane: ""}   # so that it survives the loss of the primary's node
+      affinity:
+        nodeAffinity:   # so that it survives the loss of the primary's node
+          requiredDuringSchedulingIgnoredDuringExecution:
+            nodeSelectorTerms:
+              - matchExpressions: [{key: node-role.kubernetes.io/control-plane, operator: Exists}]
       containers:
         - name: manager
           image: localhost/holdfast/cnpg:1

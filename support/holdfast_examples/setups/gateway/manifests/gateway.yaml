@@ -59,7 +59,11 @@ spec:
     metadata: {labels: {app: traefik}}
     spec:
       serviceAccountName: traefik
-      nodeSelector: {node-role.kubernetes.io/control-plane: ""}   # single-node faults never target this node
+      affinity:
+        nodeAffinity:   # single-node faults never target this node
+          requiredDuringSchedulingIgnoredDuringExecution:
+            nodeSelectorTerms:
+              - matchExpressions: [{key: node-role.kubernetes.io/control-plane, operator: Exists}]
       terminationGracePeriodSeconds: 2
       securityContext:
         runAsUser: 65534

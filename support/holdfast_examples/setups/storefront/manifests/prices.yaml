@@ -22,4 +22,8 @@ spec:
           resources: {requests: {cpu: 20m, memory: 20Mi}, limits: {memory: 128Mi}}
           args: [python3, -m, http.server, "8080", --directory, /mnt]
           readinessProbe: {httpGet: {path: /, port: http}, periodSeconds: 2, timeoutSeconds: 2}
-      nodeSelector: {node-role.kubernetes.io/control-plane: ""}   # single-node faults never target this node
+      affinity:
+        nodeAffinity:   # single-node faults never target this node
+          requiredDuringSchedulingIgnoredDuringExecution:
+            nodeSelectorTerms:
+              - matchExpressions: [{key: node-role.kubernetes.io/control-plane, operator: Exists}]

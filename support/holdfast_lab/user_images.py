@@ -1,32 +1,28 @@
-"""`holdfast load`: imports a user's images into the embedded cluster, which cannot reach a registry."""
+"""`holdfast load`: imports a user's images into the nodes of a local cluster, without a registry."""
 
 from __future__ import annotations
 
-import shutil
 import tarfile
-import tempfile
 from pathlib import Path
 
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast_lab.embedded import host
-from holdfast_lab.embedded.platform import EmbeddedProvider
+from holdfast.base.progress import ProgressReporter
+from holdfast_lab.provider import LabProvider
 
 
-def load(file: Path, platform: EmbeddedProvider) -> None:
+def load(file: Path, platform: LabProvider, steps: ProgressReporter) -> None:
     """Import an archive's images into every node. Raises Refusal, or CommandFailed with containerd's error."""
     _require_image_archive(file)
-    host.require_root()
-    if not platform.status().running:
-        remedy = "Start it with `holdfast up`. For k3d use `k3d image import`, and for kind `kind load image-archive`."
-        raise Refusal("The embedded cluster is not running.", remedy, ExitCode.NO_PLATFORM)
-    cluster = platform.cluster()
-    with (
-        platform.steps.step(f"loading {file.name} into the nodes", usually_s=10),
-        tempfile.NamedTemporaryFile(dir=platform.folders.archives, prefix=".user-") as copy,
-    ):
-        shutil.copyfile(file, copy.name)
-        for node in cluster.containers.nodes:
-            cluster.import_file(node, Path(copy.name).name)
+    if not platform.kubeconfig.exists() or not _is_running(platform):
+        remedy = "Start it with `holdfast up`. For a cluster of your own, use that cluster's tool."
+        raise Refusal("holdfast's local cluster is not running.", remedy, ExitCode.NO_PLATFORM)
+    with steps.step(f"loading {file.name} into the nodes", usually_s=10):
+        platform.load(file)
+
+
+def _is_running(platform: LabProvider) -> bool:
+    platform.require_host()
+    return platform.status().running
 
 
 def _require_image_archive(file: Path) -> None:

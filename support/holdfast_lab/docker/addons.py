@@ -1,0 +1,55 @@
+"""Adds to a kind or k3d cluster what the examples need: an ingress controller, zones and, optionally, metrics."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Sequence
+
+from holdfast_lab import kubectl
+from holdfast_lab.embedded import addons, platform_images
+from holdfast_lab.embedded.layout import HERE, Folders
+from holdfast_lab.provider import LabProvider
+from holdfast_lab.recipes import PREFIX, ImageSet, Recipe
+
+PUBLIC_TRAEFIK_IMAGE = "traefik:v3.7"
+# Built, so that Docker pulls it once and with the user's mirrors, and not each node by itself.
+_TRAEFIK = Recipe([f"{PREFIX}/traefik:1"], f'FROM {PUBLIC_TRAEFIK_IMAGE}\nENTRYPOINT ["traefik"]\n')
+_IS_CONTROL_PLANE = {"key": "node-role.kubernetes.io/control-plane", "operator": "Exists"}
+_ON_CONTROL_PLANE = {
+    "nodeAffinity": {
+        "requiredDuringSchedulingIgnoredDuringExecution": {
+            "nodeSelectorTerms": [{"matchExpressions": [_IS_CONTROL_PLANE]}]
+        }
+    }
+}
+
+
+def image_sets() -> list[ImageSet]:
+    """Return the images of the add-ons."""
+    return [ImageSet("traefik", [_TRAEFIK]), *platform_images.optional_images(Folders.for_current_user())]
+
+
+def install(platform: LabProvider) -> None:
+    """Apply the ingress controller, and metrics-server if it has been built. Raises CommandFailed."""
+    files = [addons.TRAEFIK]
+    if platform_images.has_metrics(Folders.for_current_user()):
+        files.append(addons.METRICS)
+    manifests = "\n---\n".join((HERE / "manifests" / name).read_text() for name in files)
+    kubectl.run(platform, ["apply", "--server-side", "--force-conflicts", "-f", "-"], stdin=manifests)
+
+
+def configure_new_cluster(platform: LabProvider, nodes: Sequence[str]) -> None:
+    """Make each node a zone, and keep the cluster's own DNS and network from causing outages. Raises CommandFailed."""
+    for number, node in enumerate(nodes, 1):
+        kubectl.run(platform, ["label", "--overwrite", "node", node, f"topology.kubernetes.io/zone=zone-{number}"])
+    # No fault of a single node hits the control plane. Queries to a DNS pod on a lost node would time out.
+    _patch_pods(platform, "deployment/coredns", {"affinity": _ON_CONTROL_PLANE})
+    if platform.name == "kind":
+        # Up to kind 0.32, kindnet checks every new connection against the NetworkPolicies with a tenth of a core.
+        unlimited = {"name": "kindnet-cni", "resources": {"limits": None}}
+        _patch_pods(platform, "daemonset/kindnet", {"containers": [unlimited]})
+
+
+def _patch_pods(platform: LabProvider, workload: str, pod_spec: dict[str, object]) -> None:
+    patch = json.dumps({"spec": {"template": {"spec": pod_spec}}})
+    kubectl.run(platform, ["--namespace=kube-system", "patch", workload, f"--patch={patch}"])

@@ -1,0 +1,278 @@
+"""Creates, repairs and removes a kind or k3d cluster."""
+
+from __future__ import annotations
+
+import ipaddress
+import shutil
+import tempfile
+from collections.abc import Sequence
+from concurrent.futures import ThreadPoolExecutor
+from dataclasses import dataclass, field, replace
+from pathlib import Path
+from typing import Any
+
+from hamcrest import anything, empty
+from hamcrest.core.matcher import Matcher
+
+from holdfast.base.english import counted
+from holdfast.base.errors import Broken, ExitCode, Refusal, Unknown
+from holdfast.base.limits import scale_timeout
+from holdfast.base.progress import ProgressReporter
+from holdfast.base.waiting import Deadline, eventually
+from holdfast.clusters.base import ClusterStatus, HostPrerequisite, NodeState
+from holdfast.kube.kubeconfig import read as read_kubeconfig
+from holdfast.programs.commands import CommandFailed, run
+from holdfast_lab import kubeconfigs, kubectl
+from holdfast_lab.docker import addons, client, images, programs
+from holdfast_lab.docker.nodes import DockerEngine, NodeRecord
+from holdfast_lab.docker.tools import CLUSTER, KIND, NODE_IMAGE_VARIABLE, ClusterSettings, ClusterTool
+from holdfast_lab.embedded import host, platform_images, readiness
+from holdfast_lab.embedded.layout import Folders
+from holdfast_lab.node_faults import ContainerNodeFaults, cancel_all_timers
+from holdfast_lab.recipes import ARCHITECTURES, ImageSets, Recipe
+
+LISTING_TIMEOUT_S = 60.0  # for the container runtime of a node to start, or to list an imported image
+
+
+@dataclass
+class DockerProvider:
+    """Creates and manages a local cluster with kind or k3d."""
+
+    cluster_tool: ClusterTool
+    steps: ProgressReporter = field(default_factory=ProgressReporter)
+    name: str = field(init=False)
+
+    def __post_init__(self) -> None:
+        self.name = self.cluster_tool.name
+
+    @property
+    def engine(self) -> DockerEngine:
+        return DockerEngine(self.cluster_tool)
+
+    @property
+    def kubeconfig(self) -> Path:
+        return kubeconfigs()[self.name]
+
+    @property
+    def node_faults(self) -> ContainerNodeFaults:
+        return ContainerNodeFaults(self.engine)
+
+    def require_host(self) -> None:
+        self._usable_daemon()
+
+    def _usable_daemon(self) -> client.Daemon:
+        daemon = client.daemon()
+        if daemon.architecture not in ARCHITECTURES:
+            message = f"The examples cannot be built for the Docker daemon's CPU, {daemon.architecture}."
+            raise Refusal(message, f"Use a daemon on {' or '.join(ARCHITECTURES)}.", ExitCode.NO_PLATFORM)
+        programs.require_obtainable(self.cluster_tool)
+        return daemon
+
+    def runs_on_this_machine(self) -> bool:
+        return ipaddress.ip_address(client.published_address()).is_loopback
+
+    def up(self, nodes: int, image_sets: ImageSets = tuple) -> None:
+        """Create or restart the cluster while the images are built, load them, and wait until everything is ready."""
+        daemon, settings = self._usable_daemon(), ClusterSettings.from_environment()
+        self._require_nothing_foreign()
+        builder = images.ImageBuilder(daemon.architecture, self.steps)
+
+        def build_images() -> list[Recipe]:
+            recipes: list[Recipe] = []
+            for image_set in (*addons.image_sets(), *image_sets()):
+                recipes += image_set.recipes
+            builder.build_all(recipes)
+            return recipes
+
+        with ThreadPoolExecutor(max_workers=1) as pool:
+            building = pool.submit(build_images)
+            try:
+                if self.engine.names() and NodeRecord.read(self.name).is_complete:
+                    self._restart(daemon)
+                else:
+                    self._create(nodes, settings, daemon)
+                recipes = building.result()
+            finally:
+                builder.cancel()
+        self._finish_starting(has_new_images=bool(self._load_missing(recipes)))
+
+    def _create(self, nodes: int, settings: ClusterSettings, daemon: client.Daemon) -> None:
+        """Create the cluster, in place of one whose creation was interrupted."""
+        if self.engine.names():
+            self.steps.say("the last `holdfast up` was interrupted; creating the cluster again")
+        self._remove()
+        arguments, configuration = self.cluster_tool.create(nodes, client.published_address(), settings)
+        programs.cluster_tool(self.cluster_tool, self.steps)  # compiling it is a step of its own
+        with self.steps.step(f"creating a cluster with {self.name}", usually_s=60):
+            try:
+                self._run_tool(*arguments, stdin=configuration)
+            finally:  # also after Ctrl-C, so that the next command may remove the nodes
+                if created := [node.id for node in self.engine.containers()]:
+                    NodeRecord(created).save(self.name)
+        self._get_access(daemon)
+        names = self.engine.names()
+        with self.steps.step("waiting until all nodes are ready", usually_s=20):
+            readiness.wait_until_ready(self.kubeconfig, names, since=0.0, namespaces=["kube-system"])
+            addons.configure_new_cluster(self, names)
+        NodeRecord(created, self.engine.names_by_address(), is_complete=True).save(self.name)
+
+    def _restart(self, daemon: client.Daemon) -> None:
+        """Start the nodes that are off, and revert the faults that a killed run has left."""
+        self.node_faults.revert_all()
+        replace(NodeRecord.read(self.name), by_address=self.engine.names_by_address()).save(self.name)
+        self._get_access(daemon)
+
+    def _get_access(self, daemon: client.Daemon) -> None:
+        """Save the cluster's kubeconfig, and get kubectl, unless they are there."""
+        if not self.kubeconfig.exists():
+            credentials = self._run_tool(*self.cluster_tool.kubeconfig)
+            self.kubeconfig.touch(mode=0o600)  # it holds admin credentials
+            self.kubeconfig.write_text(credentials)
+        programs.get_kubectl(self, self.cluster_tool.control_plane_node, daemon.architecture, self.steps)
+
+    def _finish_starting(self, *, has_new_images: bool) -> None:
+        """Install the add-ons, and wait until they and all nodes are ready. Raises Refusal on timeout."""
+        start_times = self.engine.node_start_times()
+        nodes, since = list(start_times), min(start_times.values())
+        if has_new_images or readiness.not_ready(self.kubeconfig, nodes, since):
+            with self.steps.step("waiting until all nodes and add-ons are ready", usually_s=15):
+                readiness.wait_until_ready(self.kubeconfig, nodes, since, namespaces=[])
+                addons.install(self)
+                readiness.wait_until_ready(self.kubeconfig, nodes, since)
+                if platform_images.has_metrics(Folders.for_current_user()):
+                    readiness.wait_for_metrics(self.kubeconfig)
+        else:
+            addons.install(self)  # a new release of holdfast may have changed them
+            readiness.wait_until_ready(self.kubeconfig, nodes, since)
+            self.steps.say(f" ok the cluster is running ({counted(len(nodes), 'node')})")
+
+    def _run_tool(self, *arguments: str | Path, stdin: str = "") -> str:
+        """Run kind or k3d and return its output. Raises Refusal if it fails."""
+        # Never modify the user's kubeconfig, nor a cluster of the same name in another container engine.
+        environment = {"KUBECONFIG": str(self.kubeconfig), "KIND_EXPERIMENTAL_PROVIDER": "docker", **client.ENVIRONMENT}
+        command = [programs.cluster_tool(self.cluster_tool, self.steps), *arguments]
+        self.kubeconfig.parent.mkdir(parents=True, exist_ok=True)
+        try:
+            return run(command, env=environment, stdin=stdin.encode(), within=client.BUILD_TIMEOUT_S).stdout
+        except CommandFailed as failed:
+            errors = [line for line in failed.output.splitlines() if line.startswith(("ERROR", "FATA"))]
+            cause = errors[0].strip() if errors else str(failed)  # pages of kubeadm's log may follow it
+            if "pull" in cause:
+                remedy = f"Check that Docker can reach the registry, or name another image in {NODE_IMAGE_VARIABLE}."
+            else:
+                remedy = "Check `holdfast doctor` and Docker's free disk space, then run the same command again."
+            raise Refusal(f"{self.name} failed: {cause.rstrip('.')}.", remedy, ExitCode.PLATFORM_FAILED) from failed
+
+    def load(self, archive: Path) -> None:
+        self._run_tool(*self.cluster_tool.load, archive.absolute())
+
+    def _load_missing(self, recipes: Sequence[Recipe]) -> Sequence[Recipe]:
+        """Load the images that a node lacks, and return them. Raises Refusal if a node then still lacks one."""
+        names = self._missing_images(recipes, anything(), "The nodes' images could not be listed")
+        missing = [recipe for recipe in recipes if recipe.names[0] in names]
+        if not missing:
+            return []
+        with (
+            self.steps.step(f"loading {counted(len(missing), 'image')} into the nodes", usually_s=40),
+            tempfile.TemporaryDirectory(prefix="holdfast-images-") as folder,
+        ):
+            tags: list[str] = []
+            for recipe in missing:
+                tags += [*recipe.names, images.versioned_name(recipe)]
+            archive = Path(folder) / "images.tar"  # a single one, which holds the shared layers only once
+            client.docker("save", "--output", archive, *tags, within=client.BUILD_TIMEOUT_S)
+            self.load(archive)
+            # k3d exits with 0 even if the import fails.
+            self._missing_images(missing, empty(), "Some images did not reach every node")
+        return missing
+
+    def _missing_images(self, recipes: Sequence[Recipe], expected: Matcher[Any], problem: str) -> list[str]:
+        """Return the names of the images that a node lacks, once all nodes respond and the result is as `expected`."""
+        engine = self.engine
+
+        def missing(_: Deadline) -> list[str]:
+            on_nodes = [engine.images(node) for node in engine.names()]
+            return [recipe.names[0] for recipe in recipes if not all(images.is_current(recipe, on) for on in on_nodes)]
+
+        try:
+            return eventually(missing, expected, scale_timeout(LISTING_TIMEOUT_S), problem, retrying=(CommandFailed,))
+        except (Broken, Unknown) as error:
+            remedy = "Check that Docker has free disk space, with `docker system df`, and run `holdfast up` again."
+            raise Refusal(str(error), remedy, ExitCode.PLATFORM_FAILED) from error
+
+    def down(self) -> None:
+        """Remove the cluster. Raises Refusal if holdfast did not create it."""
+        client.daemon()
+        self._require_nothing_foreign()
+        self._remove()
+
+    def _remove(self) -> None:
+        cancel_all_timers(self.name)
+        if self.engine.names():
+            programs.cluster_tool(self.cluster_tool, self.steps)
+            with self.steps.step("removing the cluster", usually_s=5):
+                self._run_tool(*self.cluster_tool.delete)
+        self.kubeconfig.unlink(missing_ok=True)
+        if NodeRecord.read(self.name).container_ids:
+            shutil.rmtree(kubectl.copy_from_node(self.name).parent, ignore_errors=True)
+            NodeRecord.file(self.name).unlink()
+
+    def _require_nothing_foreign(self) -> None:
+        """Raise Refusal if somebody else's cluster or kubeconfig has the name that holdfast uses for its own."""
+        if not self.engine.names() and (containers := self.engine.containers()):
+            raise Refusal(
+                f"The {self.name} cluster {CLUSTER} already exists, and nothing shows that holdfast created it. "
+                "It was not changed.",
+                f"If you do not need it, delete it with `docker rm -fv {' '.join(node.name for node in containers)}`. "
+                "Otherwise set HOLDFAST_PLATFORM to another platform.",
+                ExitCode.UNSAFE_TARGET,
+            )
+        if set(read_kubeconfig([self.kubeconfig]).contexts) - {f"{self.name}-{CLUSTER}"}:
+            raise Refusal(
+                f"{self.kubeconfig} has credentials for a cluster that holdfast did not create. It was not changed.",
+                "Move it away, or set HOLDFAST_STATE to another folder.",
+                ExitCode.UNSAFE_TARGET,
+            )
+
+    def nodes(self) -> Sequence[NodeState]:
+        try:
+            running, start_times = self.engine.running(), self.engine.node_start_times()
+        except CommandFailed:
+            client.daemon()  # names the remedy if Docker is stopped
+            raise
+        return [NodeState(node, node in running, "", started_at) for node, started_at in start_times.items()]
+
+    def status(self) -> ClusterStatus:
+        nodes = self.nodes()
+        if not nodes:
+            return ClusterStatus(self.name, running=False, summary="there is no cluster; `holdfast up` creates one")
+        if any(node.powered for node in nodes):
+            since = min(node.since for node in nodes)
+            missing = readiness.not_ready(self.kubeconfig, [node.name for node in nodes], since)
+        else:
+            missing = ["all nodes are off"]
+        missing = missing or [f"node {node.name}" for node in nodes if not node.powered]
+        summary = f"not ready: {', '.join(missing)}; `holdfast up` repairs it" if missing else "ready"
+        return ClusterStatus(self.name, running=not missing, summary=summary, nodes=nodes)
+
+    def doctor(self) -> list[HostPrerequisite]:
+        """Return the host requirements that `holdfast doctor` reports."""
+        path = programs.installed_tool(self.cluster_tool)
+        if self.cluster_tool is KIND:
+            tool = HostPrerequisite(self.name, True, path or "holdfast compiles its own copy")
+        else:
+            tool = HostPrerequisite(self.name, path is not None, path or "not on PATH", "from k3d.io")
+        try:
+            daemon = client.daemon()
+        except Refusal as refusal:
+            return [HostPrerequisite("docker", False, refusal.sentence, refusal.remedy), tool]
+        return [
+            HostPrerequisite("docker", True, f"version {daemon.version} on {daemon.architecture}"),
+            tool,
+            HostPrerequisite(
+                "memory",
+                daemon.memory_gib >= host.MEMORY_GIB,
+                f"{daemon.memory_gib:.0f} GiB",
+                f"give Docker at least {host.MEMORY_GIB} GiB",
+            ),
+        ]
