@@ -83,6 +83,8 @@ def pytest_configure(config: pytest.Config) -> None:
     config.pluginmanager.register(guard)
     patches = pytest.MonkeyPatch()
     guard.install(patches)
+    # A Docker Engine on this machine must neither change the default platform nor lose its images to a test.
+    patches.setattr("holdfast_lab.docker.client._endpoint", lambda: "")
     config.add_cleanup(patches.undo)
 
 

@@ -12,6 +12,7 @@ from holdfast.base.yaml_files import read_shipped
 from holdfast.profiles.observer import OWN_IMAGE
 from holdfast.programs import conda
 from holdfast_lab import delivery, kubectl, secret_values, systems
+from holdfast_lab.embedded import images
 from holdfast_lab.embedded.platform import EmbeddedProvider
 from support.tests.acceptance import client_loop
 from support.tests.acceptance.accounts import administrator
@@ -32,7 +33,8 @@ class DjangoRelease:
         self._helm.install(ProgressReporter())
 
     def install(self):
-        self._platform.cluster().load(delivery.archives([SETUP], ProgressReporter()))
+        steps = ProgressReporter()
+        self._platform.cluster().load(images.archives(delivery.images([SETUP], steps), self._platform.folders, steps))
         manifests = self._kubectl("kustomize", "--load-restrictor=LoadRestrictionsNone", str(FOLDER))
         self._kubectl("apply", "-f", "-", stdin=manifests)
         for name, values in secret_values.generate_missing(SETUP.secrets, {}, NAMESPACE).items():

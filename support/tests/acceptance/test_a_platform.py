@@ -16,6 +16,7 @@ from holdfast.report.folders import reports_dir
 from holdfast_lab.embedded import images, platform_images
 from holdfast_lab.embedded.layout import BRIDGE, TEST_RANGE
 from holdfast_lab.embedded.platform import EmbeddedProvider
+from holdfast_lab.recipes import PREFIX
 from support.tests.acceptance import first_report
 from support.tests.acceptance.conftest import HOLDFAST, Run
 from support.tests.fresh_machine import without_uv
@@ -117,7 +118,7 @@ def test_an_unknown_outside_name_is_refused_at_once(run: Run) -> None:
 def test_an_image_of_the_user_reaches_every_node(run: Run, tmp_path) -> None:
     platform, name = EmbeddedProvider(), "localhost/of-a-user:1"
     store, machines = images.build_store(platform.folders), platform._containers()
-    store("tag", f"{images.PREFIX}/pause:3.10.2", name)
+    store("tag", f"{PREFIX}/pause:3.10.2", name)
     store("save", "--output", tmp_path / "site.tar", name)
     loaded = run(HOLDFAST, "load", str(tmp_path / "site.tar"))
     assert loaded.code == 0, loaded.trouble

@@ -32,7 +32,7 @@ from holdfast.report import folders
 from holdfast.runner import lifecycle
 from holdfast.runner.reading import selection
 from holdfast_lab import commands, delivery, hooks, kubectl, provision, systems
-from holdfast_lab.docker import DockerProvider
+from holdfast_lab.docker.provider import DockerProvider
 from holdfast_lab.embedded.platform import EmbeddedProvider
 from support.tests.runner.test_parallel import PARALLEL, behave, project
 
@@ -339,7 +339,7 @@ def test_options_choose_as_variables_do(
             ExitCode.WRONG_CONTEXT,
             "HOLDFAST_CONTEXT: far, holdfast.",
         ),
-        ({"HOLDFAST_PLATFORM": "moon"}, ExitCode.USAGE, "k3d, kind, embedded, existing"),
+        ({"HOLDFAST_PLATFORM": "moon"}, ExitCode.USAGE, "kind, k3d, embedded, existing"),
         ({"HOLDFAST_PLATFORM": "embedded", "HOLDFAST_KUBECONFIG": "../far"}, ExitCode.USAGE, "another cluster"),
     ],
 )

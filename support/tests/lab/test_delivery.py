@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import time
 from pathlib import Path
+from types import SimpleNamespace
 from typing import Any
 from unittest.mock import MagicMock
 
@@ -14,7 +15,7 @@ from holdfast.base.catalogue import promises
 from holdfast.base.errors import Refusal
 from holdfast.base.paths import project_dir
 from holdfast.base.progress import ProgressReporter
-from holdfast.clusters.base import ImageArchive, NodeState
+from holdfast.clusters.base import NodeState
 from holdfast.profiles import load_profile
 from holdfast.profiles.workload import AtLeast
 from holdfast.programs.commands import CommandFailed
@@ -145,7 +146,7 @@ class FakeKubectl:
 def fake_kubectl(monkeypatch: pytest.MonkeyPatch) -> FakeKubectl:
     fake = FakeKubectl()
     fake_cluster_access(monkeypatch, fake)
-    monkeypatch.setattr(system_images, "archives", lambda *_: [ImageArchive(SHOP.folder / "x.tar", "build-2")])
+    monkeypatch.setattr(system_images, "of_system", lambda *_: [SimpleNamespace(key=lambda: "build-2")])
     return fake
 
 

@@ -9,7 +9,7 @@ import pytest
 
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.progress import ProgressReporter
-from holdfast_lab.embedded import images, maven, system_images
+from holdfast_lab.embedded import maven, system_images
 from holdfast_lab.systems import SETUPS
 from support.tests import pins
 
@@ -33,7 +33,7 @@ def _maven_that(script: str, folder: Path, monkeypatch: pytest.MonkeyPatch) -> N
 def test_a_missing_package_client_suggests_installing_it(setup, client, tmp_path, monkeypatch):
     monkeypatch.setenv("PATH", str(tmp_path))
     with pytest.raises(Refusal, match=f"{setup} cannot be fetched .* the PATH") as refused:
-        system_images.archives(SETUPS / setup, ProgressReporter())
+        system_images.of_system(SETUPS / setup, ProgressReporter())
     assert client in refused.value.remedy
     assert "holdfast down" not in refused.value.remedy, "which would not help"
     assert refused.value.exit_code == ExitCode.BUILD_FAILED
@@ -42,22 +42,24 @@ def test_a_missing_package_client_suggests_installing_it(setup, client, tmp_path
 @pytest.mark.process
 def test_the_image_and_the_host_get_the_same_jars_by_one_download(tmp_path, monkeypatch):
     _maven_that(COPIES, tmp_path, monkeypatch)
-    monkeypatch.setattr(images, "archive", lambda _, recipes, *__, **___: recipes())
-    ((made,),) = system_images.archives(SETUPS / "kafka", ProgressReporter())
-    assert made.files["maven"] == system_images.packages_of("kafka")
-    assert "<artifactId>kafka_2.13</artifactId><version>4." in (made.files["maven"] / "a.jar").read_text()
+    (kafka,) = system_images.of_system(SETUPS / "kafka", ProgressReporter())
+    jars = kafka.recipes[0].downloads["maven"].prefix
+    assert jars == system_images.packages_of("kafka")
+    assert "<artifactId>kafka_2.13</artifactId><version>4." in (jars / "a.jar").read_text()
     assert (tmp_path / "calls").read_text() == "\n"
 
 
 @pytest.mark.process
-def test_packages_are_hashed_again_only_when_they_change(tmp_path, monkeypatch):
+def test_an_image_is_rebuilt_only_when_its_packages_change(tmp_path, monkeypatch):
+    def key():
+        return system_images.of_system(SETUPS / "kafka", ProgressReporter())[0].key()
+
     _maven_that(COPIES, tmp_path, monkeypatch)
-    monkeypatch.setattr(images, "archive", lambda _, __, key, *___, **____: key)
-    first, jars = system_images.archives(SETUPS / "kafka", ProgressReporter()), system_images.packages_of("kafka")
+    first, jars = key(), system_images.packages_of("kafka")
     (jars / "server.log").write_text("of a server that has run on the host")
-    assert system_images.archives(SETUPS / "kafka", ProgressReporter()) == first
+    assert key() == first
     (jars / "a.jar").rename(jars / "b.jar")
-    assert system_images.archives(SETUPS / "kafka", ProgressReporter()) != first
+    assert key() != first
 
 
 @pytest.mark.process

@@ -140,9 +140,8 @@ def test_a_system_is_deployed_without_a_program_until_it_is_added(system, name):
     def delivered():
         with ExampleSystem(system).with_variants() as folder:
             taken_out = f"without/{name}" in (folder / "kustomization.yaml").read_text()
-        return not taken_out, f"common-{name}" in system_images._archive_builders(
-            ExampleSystem(system).folder, ProgressReporter()
-        )
+        image_sets = system_images.of_system(ExampleSystem(system).folder, ProgressReporter())
+        return not taken_out, f"common-{name}" in [images.name for images in image_sets]
 
     assert delivered() == (False, False)
     add(name)

@@ -15,7 +15,7 @@ from holdfast.base.errors import Refusal
 from holdfast.base.progress import ProgressReporter
 from holdfast.clusters.base import ImageArchive
 from holdfast_lab import delivery
-from holdfast_lab.embedded import host, network, nodes, platform, system_images
+from holdfast_lab.embedded import host, images, network, nodes, platform
 from holdfast_lab.embedded.layout import Folders
 from holdfast_lab.embedded.platform import EmbeddedProvider
 from holdfast_lab.embedded.podman import Podman
@@ -89,7 +89,7 @@ def here(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Iterator[Host]:
     monkeypatch.setattr(host, "require_root", lambda: None)
     monkeypatch.setattr(network, "attach_server", lambda *_: None)
     monkeypatch.setattr(network, "down", lambda: None)
-    monkeypatch.setattr(system_images, "common_image", lambda name, _: (name, ImageArchive(tmp_path / name, "1")))
+    monkeypatch.setattr(images, "archives", lambda sets, *_: [ImageArchive(tmp_path / sets[0].name, "1")])
     yield made
     for name in made.containers:
         made.end(name)

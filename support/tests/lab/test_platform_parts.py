@@ -119,7 +119,7 @@ def test_the_library_gets_the_kubeconfig_path_of_each_provider() -> None:
 
 def test_an_unknown_platform_is_refused(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("HOLDFAST_PLATFORM", "moon")
-    with pytest.raises(Refusal, match="k3d, kind, embedded, existing"):
+    with pytest.raises(Refusal, match="kind, k3d, embedded, existing"):
         local_platform()
 
 
@@ -143,7 +143,7 @@ def _node(heartbeat: str = STAMP, ready: str = "True") -> dict[str, Any]:
 def _workload(name: str, ready: int = 1) -> dict[str, Any]:
     return {
         "kind": "Deployment",
-        "metadata": {"name": name, "namespace": "kube-system"},
+        "metadata": {"name": name, "namespace": "projectcontour" if name == "f" else "kube-system"},
         "spec": {"replicas": 1},
         "status": {"readyReplicas": ready},
     }

@@ -184,9 +184,9 @@ def test_only_what_is_named_is_built(words: str, names: str, monkeypatch: pytest
     built: list[ExampleSystem] = []
     monkeypatch.setenv("HOLDFAST_STATE", str(tmp_path / "state"))
     monkeypatch.setenv("HOLDFAST_PLATFORM", "embedded")
-    monkeypatch.setattr(delivery, "archives", lambda wanted, *_: built.extend(wanted))
+    monkeypatch.setattr(delivery, "images", lambda wanted, *_: built.extend(wanted))
     monkeypatch.setattr(delivery, "deploy_all", lambda *_: None)
-    monkeypatch.setattr(EmbeddedProvider, "up", lambda _, __, archives: archives())
+    monkeypatch.setattr(EmbeddedProvider, "up", lambda _, __, image_sets: image_sets())
     assert cli.main(["up", *words.split()]) == ExitCode.OK
     assert [example.name for example in built] == names.split()
 

@@ -1,4 +1,4 @@
-"""The skip of an example's heavy scenario on an embedded cluster whose host cannot carry it."""
+"""The skip of an example's heavy scenario on a local cluster whose host cannot carry it."""
 
 from types import SimpleNamespace
 
@@ -19,7 +19,8 @@ def skip_reason(monkeypatch, samples, *, platform="embedded", namespace="hello-d
     monkeypatch.setattr(spare_cpu, "measure_spare_cores", measure)
     labelled = [{"metadata": {"name": "hello-dd", "labels": {systems.LABEL: "hello-dd"}}}] if is_ours else []
     cluster = SimpleNamespace(list=lambda *_, **__: labelled)
-    return hooks_for(SimpleNamespace(name=platform)).why_host_is_too_slow(cluster, namespace, [promise])
+    provider = SimpleNamespace(name=platform, runs_on_this_machine=lambda: platform == "embedded")
+    return hooks_for(provider).why_host_is_too_slow(cluster, namespace, [promise])
 
 
 def test_a_slow_host_skips_the_scenario_with_both_figures(monkeypatch):
@@ -42,7 +43,7 @@ def test_a_host_that_is_busy_for_a_moment_skips_nothing(monkeypatch):
         {"is_ours": False},
         {"promise": "HD-221"},
     ],
-    ids=["a user's cluster", "kind", "a user's namespace", "the team's real system", "a light scenario"],
+    ids=["a user's cluster", "a remote Docker", "a user's namespace", "the team's real system", "a light scenario"],
 )
 def test_nothing_is_measured_elsewhere(monkeypatch, difference):
     assert skip_reason(monkeypatch, [], **difference) == ""  # a measurement would raise IndexError
@@ -58,7 +59,7 @@ def test_every_listed_need_belongs_to_a_promise():
 def test_the_work_of_all_cores_is_added_up(monkeypatch, cores):
     half_a_second = iter([0.0, 0.5])
     monkeypatch.setattr(spare_cpu, "time", SimpleNamespace(monotonic=lambda: next(half_a_second)))
-    monkeypatch.setattr(spare_cpu.os, "sched_getaffinity", lambda _: set(range(cores)), raising=False)
+    monkeypatch.setattr(spare_cpu.os, "cpu_count", lambda: cores)
     monkeypatch.setattr(spare_cpu, "_compress_until", lambda *_: spare_cpu._REFERENCE_ROUNDS_PER_S / 2)
     assert spare_cpu.measure_spare_cores() == cores
 

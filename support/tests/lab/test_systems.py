@@ -11,11 +11,10 @@ import yaml
 
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.progress import ProgressReporter
-from holdfast.clusters.base import ImageArchive
 from holdfast.profiles import load_profile
 from holdfast_lab import delivery, systems
-from holdfast_lab.embedded import images, programs, system_images
-from holdfast_lab.embedded.layout import Folders
+from holdfast_lab.embedded import programs, system_images
+from holdfast_lab.recipes import Recipe
 from holdfast_lab.systems import ExampleSystem
 from support.tests.acceptance.conftest import SYSTEMS
 
@@ -60,15 +59,10 @@ def test_deployed_systems_are_read_from_the_cluster() -> None:
     cluster.list.assert_called_once_with("namespaces", labels=systems.LABEL)
 
 
-def test_common_images_are_archives_of_their_own(monkeypatch: pytest.MonkeyPatch) -> None:
-    def built(name: str, recipes: object, key: str, folders: Folders, *_: object, **__: object) -> ImageArchive:
-        return ImageArchive(folders.archives / f"{name}-{key}.tar", key)
-
-    monkeypatch.setattr(images, "archive", built)
-    shop = [ExampleSystem("jewelry-shop")]
-    found = delivery.archives(shop * 2, ProgressReporter())
-    assert [archive.family for archive in found] == ["observer", "common-postgres", "common-redis", "jewelry-shop"]
-    assert system_images.archives(ExampleSystem("two-rooms", SYSTEMS).folder, ProgressReporter()) == []
+def test_common_images_are_sets_of_their_own() -> None:
+    found = delivery.images([ExampleSystem("jewelry-shop")] * 2, ProgressReporter())
+    assert [image_set.name for image_set in found] == ["observer", "common-postgres", "common-redis", "jewelry-shop"]
+    assert system_images.of_system(ExampleSystem("two-rooms", SYSTEMS).folder, ProgressReporter()) == []
 
 
 def test_an_image_is_rebuilt_when_its_common_base_changes(tmp_path: Path) -> None:
@@ -81,13 +75,9 @@ def test_an_image_is_rebuilt_when_its_common_base_changes(tmp_path: Path) -> Non
     assert changed.key() != made.key()
 
 
-def test_an_archive_is_rebuilt_when_an_image_gets_another_tag(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(images, "archive", lambda _, __, key, *___, **____: key)
-    one_tag = images.Recipe(["ours:1"], "FROM scratch")
-    two_tags = replace(one_tag, names=["ours:1", "ours:blue"])
-    assert system_images._build_archive("ours", [one_tag], ProgressReporter()) != system_images._build_archive(
-        "ours", [two_tags], ProgressReporter()
-    )
+def test_an_image_is_rebuilt_when_it_gets_another_tag() -> None:
+    one_tag = Recipe(["ours:1"], "FROM scratch")
+    assert one_tag.key() != replace(one_tag, names=["ours:1", "ours:blue"]).key()
 
 
 def test_an_image_may_bring_a_program_of_the_platform() -> None:

@@ -29,7 +29,7 @@ from holdfast_lab.embedded.podman import Podman
 
 def build(name):
     recipe = images.Recipe([name], "FROM scratch", requirements=examples_dir() / "setups/kafka/requirements.txt")
-    images._build_image(recipe, Podman(root=Path.cwd() / name, run_root=Path.cwd() / name), None, ProgressReporter())
+    images._build_image(recipe, Podman(root=Path.cwd() / name, run_root=Path.cwd() / name), ProgressReporter())
 
 with ThreadPoolExecutor() as pool:
     list(pool.map(build, ["first", "second"]))

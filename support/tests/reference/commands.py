@@ -98,9 +98,14 @@ VARIABLES = {
     "HOLDFAST_KUBECONFIG": "The kubeconfig file. It is the same as `--kubeconfig`.",
     "HOLDFAST_CONTEXT": "The kubeconfig context. It is the same as `--context`.",
     "KUBECONFIG": "Your usual kubeconfig. [Which cluster](running.md#which-cluster) gives the order of precedence.",
-    "HOLDFAST_PLATFORM": "The kind of cluster. `embedded`, `k3d` and `kind` choose one that holdfast creates. "
-    "`existing` never chooses one of those. `auto` means `embedded`, unless `HOLDFAST_KUBECONFIG` is set. "
-    "Without this variable, `holdfast up` prefers [k3d or kind](../guides/use-k3d-or-kind.md) if one is installed.",
+    "HOLDFAST_PLATFORM": "The kind of cluster. `kind`, `k3d` and `embedded` choose one that holdfast creates. "
+    "`existing` never chooses one of those. `auto` means the one that holdfast has created, else `kind` if a Docker "
+    "Engine is installed, else `embedded`; with `HOLDFAST_KUBECONFIG`, it means `existing`. Without this variable, "
+    "`holdfast up` chooses as for `auto`.",
+    "HOLDFAST_NODE_IMAGE": "The node image of a new [kind or k3d cluster](../guides/use-k3d-or-kind.md), and with it "
+    "the Kubernetes version, such as `kindest/node:v1.34.3`.",
+    "HOLDFAST_POD_SUBNET": "The IPv4 subnet for the pods of a new kind or k3d cluster.",
+    "HOLDFAST_SERVICE_SUBNET": "The IPv4 subnet for the Services of a new kind or k3d cluster.",
     "HOLDFAST_PATIENCE": "A factor for technical timeouts, such as the 15 seconds of an API call. Raise it on a slow "
     "machine. It also lowers request rates, but never changes a promised limit. The range is 0.1 to 20, and the "
     "default is 1.",
@@ -115,7 +120,7 @@ VARIABLES = {
     "NO_COLOR": "If set, holdfast prints no colours.",
     "HOLDFAST_ROUTE": f"Where [the embedded cluster]({_LAB}) gets its programs: `prebuilt` or `compiled`.",
     "HOLDFAST_CACHE": "The folder of the build cache. The default is `holdfast` in `XDG_CACHE_HOME` or `~/.cache`.",
-    "HOLDFAST_STATE": "The folder of the embedded cluster. The default is `holdfast` in `XDG_DATA_HOME` or "
+    "HOLDFAST_STATE": "The folder of holdfast's own cluster. The default is `holdfast` in `XDG_DATA_HOME` or "
     "`~/.local/share`.",
 }
 

@@ -21,7 +21,10 @@ def build() -> list[Path]:
     node_root = images.node_root(folders, steps)
     # Leave out metrics-server's archive, if this host has built it.
     platform, *_optional = platform_images.cluster_archives(route, folders, steps)
-    archives = [platform, *delivery.archives(systems.named("notes", systems.SETUPS), steps)]
+    archives = [
+        platform,
+        *images.archives(delivery.images(systems.named("notes", systems.SETUPS), steps), folders, steps),
+    ]
     platform_store = seed.seed([platform], node_root, folders)
     platform_store.touch()  # the cache keeps only the newest stores
     return [
