@@ -1,22 +1,17 @@
-"""An HTTP client: timed, with a timeout, without retries or redirects."""
+"""HTTP requests and responses, and the IDs by which a request can be found in logs and traces."""
 
 from __future__ import annotations
 
 import hashlib
 import json
 import secrets
-import time
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any, Protocol
-from urllib.parse import urlsplit
-
-import httpx
 
 from holdfast.base.errors import Unknown
 from holdfast.base.explanation import Explanation
-from holdfast.clients.unreadable import unreadable_body
-from holdfast.observer.agent.tls import Tls, client_tls_context
+from holdfast.observer.agent.tls import Tls
 
 TlsChoice = Callable[[str, object], Tls]  # (base URL, the request as JSON-like data) -> its TLS settings
 UNVERIFIED_REMEDY = (
@@ -24,8 +19,6 @@ UNVERIFIED_REMEDY = (
     "verified TLS, set the website's `verify: {<host>: false}`."
 )
 _QUOTED_LENGTH = 300  # characters of a body that a message quotes
-# The Content-Encoding values that mean compression. Browsers ignore unknown ones, such as UTF-8.
-_COMPRESSIONS = ("br", "zstd", "compress", "x-compress", "x-gzip", "dcb", "dcz")
 
 
 @dataclass(frozen=True, slots=True)
@@ -34,7 +27,7 @@ class HttpRequest:
 
     method: str
     path: str
-    body: Any = None  # sent as JSON; inside the cluster, a string with a Content-Type header is sent unchanged
+    body: Any = None  # sent as JSON; a string with a Content-Type header is sent unchanged
     headers: Mapping[str, str] = field(default_factory=dict, repr=False)  # a token may be in here
 
     def with_ids(self, run: str) -> HttpRequest:
@@ -113,85 +106,6 @@ class HttpRoute(Protocol):
         """Send one request with a timeout of `within` seconds. A network error gives a response with status 0."""
 
 
-class IngressClient:
-    """Sends requests to the Ingress controller, with the public host name."""
-
-    def __init__(self, scheme: str, address: str, host: str, run: str, choose_tls: TlsChoice | None = None) -> None:
-        self.address = address
-        self.host = host
-        self._base = f"{scheme}://{address}"
-        self._run = run
-        self._choose_tls = choose_tls
-        self._client = _new_client({})
-        self._verifying_client: httpx.Client | None = None
-
-    def send(
-        self, method: str, path: str, body: Any = None, headers: Mapping[str, str] | None = None, within: float = 12.0
-    ) -> HttpResponse:
-        """Send one request with a timeout of `within` seconds. A network error gives status 0. Thread-safe."""
-        return self._exchange(method, path, headers, within, json=body)
-
-    def send_form(
-        self, path: str, fields: Mapping[str, str], headers: Mapping[str, str] | None = None, within: float = 12.0
-    ) -> HttpResponse:
-        """POST a URL-encoded form."""
-        return self._exchange("POST", path, headers, within, data=dict(fields))
-
-    def _exchange(
-        self, method: str, path: str, headers: Mapping[str, str] | None, within: float, **content: Any
-    ) -> HttpResponse:
-        """Send one request with the public host name and a request ID, and time it. `content` is passed to httpx."""
-        request_headers = {"Host": self.host, "X-Request-ID": request_id(self._run), **(headers or {})}
-        sent_id = request_headers["X-Request-ID"]
-        client = self._client_for([path, dict(headers or {}), content])
-        # An Ingress controller chooses the certificate, and often the site, by SNI.
-        content["extensions"] = {"sni_hostname": urlsplit(f"//{request_headers['Host']}").hostname}
-        url = self._base + path
-        started = time.monotonic()
-        try:
-            with client.stream(method, url, headers=request_headers, timeout=within, **content) as response:
-                text = _read_body(response, started + within)
-        except (httpx.HTTPError, OSError) as error:
-            if "CERTIFICATE_VERIFY_FAILED" in str(error):
-                raise unverified_error(self._base, str(error)) from error
-            return HttpResponse(
-                method, path, 0, "", {}, time.monotonic() - started, _describe_exception(error), sent_id
-            )
-        elapsed = time.monotonic() - started
-        problem = self._compression_error(response) if text else ""
-        if problem:
-            text = unreadable_body(problem)
-        return HttpResponse(method, path, response.status_code, text, dict(response.headers), elapsed, problem, sent_id)
-
-    def _client_for(self, request: object) -> httpx.Client:
-        tls = self._choose_tls(self._base, request) if self._choose_tls else {}
-        if not tls:
-            return self._client
-        self._verifying_client = self._verifying_client or _new_client(tls)
-        return self._verifying_client
-
-    def _compression_error(self, response: httpx.Response) -> str:
-        """Return an error message if the body is compressed in a format that httpx cannot decode, or else ""."""
-        # httpx returns such a body unchanged. Its Accept-Encoding header lists the formats that it can decode.
-        encodings = {name.lower() for name in response.headers.get_list("content-encoding", split_commas=True)}
-        supported = self._client.headers.get_list("accept-encoding", True)
-        unsupported = encodings.intersection(_COMPRESSIONS).difference(supported)
-        if not unsupported:
-            return ""
-        return f"holdfast cannot read the response: it is compressed with {min(unsupported)}; ask for gzip"
-
-    def close(self) -> None:
-        self._client.close()
-        if self._verifying_client:
-            self._verifying_client.close()
-
-
-def _new_client(tls: Tls) -> httpx.Client:
-    # No keep-alive: a request must not be affected by the connection of an earlier one.
-    limits = httpx.Limits(max_keepalive_connections=0)
-    return httpx.Client(limits=limits, follow_redirects=False, verify=client_tls_context(tls), trust_env=False)
-
-
 def unverified_error(base: str, reason: str) -> Unknown:
     """Return the error for a request with credentials that was not sent, because the certificate is not trusted."""
     headline = f"holdfast did not send credentials to {base}, because it could not verify its certificate."
@@ -222,17 +136,3 @@ def with_request_ids(request: HttpRequest, run: str, **headers: str) -> HttpRequ
     correlation_id = merged["X-Request-ID"]  # the request is not part of a larger operation
     merged = {"traceparent": traceparent(correlation_id), "X-Correlation-ID": correlation_id, **merged}
     return replace(request, headers={name: value for name, value in merged.items() if value})
-
-
-def _read_body(response: httpx.Response, deadline: float) -> str:
-    """Read the body before the monotonic `deadline`. httpx's own timeout only applies to each single read."""
-    chunks = []
-    for chunk in response.iter_bytes():
-        chunks.append(chunk)
-        if time.monotonic() > deadline:
-            raise httpx.ReadTimeout("the response body was still incomplete at the timeout")
-    return b"".join(chunks).decode(response.encoding or "utf-8", errors="replace")
-
-
-def _describe_exception(error: Exception) -> str:
-    return f"{type(error).__name__}: {error}" if str(error) else type(error).__name__

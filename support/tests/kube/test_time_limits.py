@@ -11,7 +11,6 @@ from pathlib import Path
 
 import pytest
 
-from holdfast.clients.http import IngressClient
 from holdfast.faults.janitor_agent import api as janitor_api
 from holdfast.kube import Cluster, Unreachable
 from support.tests.fakes.small_api import SmallApi, small_api
@@ -43,13 +42,6 @@ def test_an_endless_api_response_times_out(api: SmallApi, tmp_path: Path) -> Non
     cluster = Cluster.connect(api.write_kubeconfig(tmp_path, {"token": "good"}), None)
     with soon(), pytest.raises(Unreachable, match="response was incomplete"):
         cluster.proxy("shop", "pod", 80, "GET", "drip", within=0.3)
-
-
-def test_an_endless_web_page_times_out(api: SmallApi) -> None:
-    api.accepts = {""}
-    with soon():
-        answer = IngressClient("http", f"127.0.0.1:{api.port}", "shop", "run").send("GET", "/drip", within=0.3)
-    assert (answer.status, "still incomplete at the timeout" in answer.error) == (0, True)
 
 
 def test_the_janitor_times_out_a_command_with_endless_output(

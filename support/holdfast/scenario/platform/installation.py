@@ -8,7 +8,7 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cached_property
 from typing import Any, ClassVar, Self, TypeVar, cast
-from urllib.parse import urlsplit
+from urllib.parse import urlencode, urlsplit
 
 from holdfast.base.errors import Unknown
 from holdfast.base.explanation import Explanation
@@ -17,7 +17,6 @@ from holdfast.base.waiting import Deadline
 from holdfast.clients.http import (
     HttpRequest,
     HttpResponse,
-    IngressClient,
     TlsChoice,
     unverified_error,
     with_request_ids,
@@ -43,6 +42,8 @@ from holdfast.scenario.suite import Component, ScenarioScope
 from holdfast.scenario.traffic import Traffic
 
 RESPONSE_TIMEOUT_S = 5.0  # the timeout for one response of a pod; no promise allows longer
+_INGRESS_TIMEOUT_S = 12.0  # a proxy may try several pods
+_FORM_TYPE = "application/x-www-form-urlencoded"
 
 CleanUp = Callable[[str, Callable[[], None]], None]
 Kind = TypeVar("Kind", bound=Component)
@@ -77,9 +78,6 @@ class Installation:
         self.store_names_by_noun: dict[str, str] = {}
         self._suite = suite
         self._observer = suite.observer
-        self._opened: list[IngressClient] = []
-        # Registered first so that it runs last, because other clean-ups may still need the client.
-        world.register("close the connection to the Ingress", self._close)
 
     # Other namespaces
 
@@ -218,11 +216,8 @@ class Installation:
 
     @cached_property
     def ingress_client(self) -> IngressClient:
-        """An HTTP client that reaches the website from this host, through the Ingress."""
-        site = self.profile.site
-        client = IngressClient(site.scheme, self.ingress_addresses[0], site.host, self.run, self.trust.tls_for_request)
-        self._opened.append(client)
-        return client
+        """An HTTP client that reaches the website through the Ingress, even if the site's host is its Service."""
+        return IngressClient(self)
 
     @cached_property
     def ingress_by_node(self) -> Mapping[str, str]:
@@ -274,11 +269,6 @@ class Installation:
     def direct_sql(self) -> SqlClient:
         """A client that writes to holdfast's own table in the database, and to nothing else."""
         return self.database.writer_sql
-
-    def _close(self) -> None:
-        """Close the HTTP clients that were opened to the Ingress."""
-        for client in self._opened:
-            client.close()
 
     # Settings
 
@@ -479,7 +469,7 @@ class HttpClient:
     def send(
         self, method: str, path: str, body: Any = None, headers: Any = None, within: float = RESPONSE_TIMEOUT_S
     ) -> HttpResponse:
-        """Send one request. The arguments are those of `IngressClient.send`."""
+        """Send one request with a timeout of `within` seconds. A network error gives status 0."""
         call = with_request_ids(HttpRequest(method, path, body, headers or {}), self._run, Host=self.host)
         if verified := self._send_verified([call], 1, within):
             return verified[0]
@@ -523,6 +513,27 @@ class HttpClient:
         """Switch to HTTPS, after the server has redirected to it."""
         host = bracket_ipv6(urlsplit(self.base).hostname or "")
         self.base = f"https://{host}:{port}" if port else f"https://{host}"
+
+
+class IngressClient(HttpClient):
+    """A client for the website's first ingress address, with the public host name.
+
+    It sends from the observer too: with Docker Desktop or a managed cluster, this host cannot reach a node's address.
+    """
+
+    def __init__(self, system: Installation) -> None:
+        site = system.profile.site
+        base = f"{site.scheme}://{system.ingress_addresses[0]}"
+        super().__init__(system.observer, base, site.host, system.run, system.trust.tls_for_request)
+
+    def send(
+        self, method: str, path: str, body: Any = None, headers: Any = None, within: float = _INGRESS_TIMEOUT_S
+    ) -> HttpResponse:
+        return super().send(method, path, body, headers, within)
+
+    def send_form(self, path: str, fields: Mapping[str, str], headers: Mapping[str, str]) -> HttpResponse:
+        """POST a URL-encoded form."""
+        return self.send("POST", path, urlencode(fields), {"Content-Type": _FORM_TYPE, **headers})
 
 
 class PodClient(HttpClient):

@@ -11,8 +11,7 @@ from functools import partial
 from typing import Any
 
 from holdfast import HttpResponse, Skipped
-from holdfast.clients.http import IngressClient
-from holdfast.scenario.platform.installation import RESPONSE_TIMEOUT_S, PodClient
+from holdfast.scenario.platform.installation import RESPONSE_TIMEOUT_S, IngressClient, PodClient
 from holdfast_examples.common.binding.waiting import REAL_CLOCK, Clock
 from holdfast_examples.jewelry_shop.binding.reasons import SIGN_IN_PATH
 

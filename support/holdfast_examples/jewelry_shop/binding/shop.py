@@ -85,7 +85,7 @@ class Shop(OnPostgresAndRedis, ReportsVersions):
     @cached_property
     def ingress_client(self) -> RetryingIngressClient:
         """The HTTP client for the ingress. It waits out rate limits if the profile says that there are any."""
-        client = self._new_ingress_client()
+        client = RetryingIngressClient(self)
         client.retrier = None if self.own.unlimited_requests else self.retrier
         return client
 
@@ -105,19 +105,10 @@ class Shop(OnPostgresAndRedis, ReportsVersions):
         """The headers that a direct request to a pod needs in order not to be redirected to HTTPS."""
         return {"X-Forwarded-Proto": "https"} if self.profile.site.scheme == "https" else {}
 
-    def _new_ingress_client(self) -> RetryingIngressClient:
-        """Create an HTTP client for the ingress, which is closed when the scenario ends."""
-        site = self.profile.site
-        client = RetryingIngressClient(
-            site.scheme, self.ingress_addresses[0], site.host, self.run, self.trust.tls_for_request
-        )
-        self._opened.append(client)
-        return client
-
     @cached_property
     def _ingress_without_retries(self) -> RetryingIngressClient:
         """An HTTP client for the ingress that does not wait out rate limits."""
-        return self._new_ingress_client()
+        return RetryingIngressClient(self)
 
     def clients(self) -> ClientTimeouts:
         """Read the application's database timeouts and start delay from its ConfigMap."""

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from contextlib import closing
 from typing import Any
 
 import pytest
@@ -12,7 +11,7 @@ from hamcrest import contains_string, is_not
 from holdfast.base.errors import Unknown
 from holdfast.checks.web.observer_blocked import require_observer_not_blocked
 from holdfast.checks.web.pages import open_page, page_problem
-from holdfast.clients.http import HttpRequest, IngressClient
+from holdfast.clients.http import HttpRequest
 from holdfast.observer.agent import bodies, queries
 from support.tests.explained import raises_explained
 from support.tests.journeys.lab import Lab, laboratory
@@ -52,9 +51,8 @@ def test_each_use_of_an_unreadable_body_is_inconclusive(system: Any, use: str) -
 
 
 def test_each_json_access_to_an_unreadable_body_is_inconclusive(lab: Lab, system: Any) -> None:
-    with closing(IngressClient("http", f"127.0.0.1:{lab.shop.port}", "shop", "r7")) as direct:
-        answers = [direct.send("GET", "/"), *system.website.send_all([HttpRequest("GET", "/")])]
-        assert direct.send("GET", "/long").text.startswith("error")
+    answers = [system.website.send("GET", "/"), *system.website.send_all([HttpRequest("GET", "/")])]
+    assert system.website.send("GET", "/long").text.startswith("error")
     for answer in answers:
         assert (answer.status, "compressed with br" in f"{answer} {answer!r}") == (200, True)
         with raises_explained(Unknown, headline="compressed with br"):

@@ -122,19 +122,14 @@ def start_browser_session(world: World, company: str) -> BrowserSession:
 def sign_in(system: Shop, person: Person) -> str:
     """Sign in through the HTML form, and return the session cookie's value. Raise Broken if that fails."""
     site = system.profile.site
-    client = RetryingIngressClient(
-        site.scheme, system.ingress_addresses[0], site.host, system.run, system.trust.tls_for_request
-    )
-    try:
-        form = client.send("GET", _SIGN_IN)
-        token = _CSRF_TOKEN.search(form.text)
-        fields = {"login": person.username, "password": person.password}
-        if token:
-            fields["csrfmiddlewaretoken"] = token[1]
-        referer = {"Referer": f"{site.scheme}://{site.host}{_SIGN_IN}", "Accept": "text/html"}
-        response = client.send_form(_SIGN_IN, fields, {**referer, "Cookie": _cookie_header(form)})
-    finally:
-        client.close()
+    client = RetryingIngressClient(system)
+    form = client.send("GET", _SIGN_IN)
+    token = _CSRF_TOKEN.search(form.text)
+    fields = {"login": person.username, "password": person.password}
+    if token:
+        fields["csrfmiddlewaretoken"] = token[1]
+    referer = {"Referer": f"{site.scheme}://{site.host}{_SIGN_IN}", "Accept": "text/html"}
+    response = client.send_form(_SIGN_IN, fields, {**referer, "Cookie": _cookie_header(form)})
     cookie = re.search(rf"{COOKIE}=([^;,\s]+)", response.headers.get("set-cookie", ""))
     mask_secrets(cookie[1] if cookie else "-no-cookie-")
     causes = [] if cookie else cache_connection_problems(system)
@@ -165,7 +160,7 @@ def redirects_with_cookie() -> ComplaintMatcher[SignInPage]:
 
 def _cookie_header(response: HttpResponse) -> str:
     """Return the Cookie header that a browser would send after this response."""
-    cookies = re.findall(r"(?:^|, )(\w+)=([^;,]+)", response.headers.get("set-cookie", ""))
+    cookies = re.findall(r"^(\w+)=([^;\n]+)", response.headers.get("set-cookie", ""), re.MULTILINE)
     return "; ".join(f"{name}={value}" for name, value in cookies)
 
 
