@@ -196,6 +196,8 @@ def _check_debian(scratch: Path) -> Iterator[Source]:
 def sources(scratch: Path) -> list[Source]:
     """Check every source of pins, in parallel because most of the time is spent waiting for registries."""
     modules = [*sorted(file.parent for file in (HERE / "programs").glob("*/go.mod")), VEGETA.source]
+    modules.append(Path(__file__).parent / "docker_host/kind/programs")
+    need_by_module: dict[Path, Need] = {programs.KUBE.source: "compiled", programs.KIND.source: "always"}
     registries = [
         _check_python,
         _check_conda_forge,
@@ -206,9 +208,7 @@ def sources(scratch: Path) -> list[Source]:
         many = [pool.submit(list, check(scratch)) for check in registries]
         single = [pool.submit(_check_npm, scratch)]
         for folder in modules:
-            single.append(
-                pool.submit(go_modules, folder, "compiled" if folder == programs.KUBE.source else "later", scratch)
-            )
+            single.append(pool.submit(go_modules, folder, need_by_module.get(folder, "later"), scratch))
     results: list[Source] = []
     for future in many:
         results.extend(future.result())

@@ -5,14 +5,17 @@ from __future__ import annotations
 from pathlib import Path
 
 from holdfast.base.progress import ProgressReporter
+from holdfast.profiles.observer import PUBLIC_IMAGE
+from holdfast_lab.docker.addons import PUBLIC_TRAEFIK_IMAGE
+from holdfast_lab.docker.images import PUBLIC_BASE_IMAGE
 
 from ..daemon.programs import docker
 from ..layout import APT_RELAY_PORT, HOST_ADDRESS
 from .building import Files, build_context, image_id, inputs_tag
 
-DEBIAN_IMAGE = "debian:12-slim"
-PYTHON_IMAGE = "python:3.11"
-TRAEFIK_IMAGE = "traefik:v3.7"
+DEBIAN_IMAGE = PUBLIC_BASE_IMAGE
+PYTHON_IMAGE = PUBLIC_IMAGE.removeprefix("docker.io/library/")
+TRAEFIK_IMAGE = PUBLIC_TRAEFIK_IMAGE
 _HERE = Path(__file__).parent
 
 
