@@ -29,16 +29,13 @@ jobs:
       - uses: actions/checkout@v4
       - uses: actions/cache@v5
         with:
-          path: |
-            /var/tmp/holdfast/archives
-            /var/tmp/holdfast/programs
-          key: ${{ matrix.system }}-${{ hashFiles('support/holdfast_lab/embedded/**', 'support/holdfast/programs/**', 'support/holdfast_examples/**') }}
+          path: /var/tmp/holdfast/programs
+          key: ${{ matrix.system }}-${{ hashFiles('support/holdfast_lab/embedded/programs*', 'support/holdfast_lab/embedded/programs/**', 'support/holdfast/programs/**') }}
       - uses: ./.github/actions/holdfast
         with:
           name: ${{ matrix.system }}
           args: ${{ github.event_name == 'pull_request' && '--tags @smoke' || '--tags "@nightly or not @nightly"' }}
           notify: ${{ secrets.HOLDFAST_NOTIFY }} # a chat webhook's URL; without it no message is sent
-          sudo: true # images are built with chroots; kind and docker come with the runner
   # A job of its own, because it may write to the pull request: it runs nothing that the pull request has changed.
   summary:
     needs: platform

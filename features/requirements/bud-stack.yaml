@@ -567,19 +567,19 @@ document:
   prerequisites:
     "Docker, kubectl, Helm 3.x, Python 3.10+":
       ids: [HF-09]
-      how: "Python 3.11; holdfast's embedded cluster needs neither Docker nor Helm"
-      untested: "a cluster in Docker; Python 3.10 is not supported"
-    k3d: {ids: [HF-09], how: "a k3d cluster, if Docker is installed", untested: "holdfast has never run on k3d"}
+      how: "Python 3.11 and Docker; holdfast gets kubectl itself, and needs no Helm"
+      untested: "Python 3.10, which is not supported"
+    k3d: {ids: [HF-09], how: "a k3d cluster, if you ask for one", untested: "holdfast has never run on k3d"}
   quick start:
     scripts/setup.sh, automatic choice:
       ids: [HF-09]
-      how: "the profile's cluster, else k3d, kind, and without Docker holdfast's embedded cluster"
-      untested: "k3d and kind; holdfast has only created and removed its embedded cluster"
+      how: "the profile's cluster, else kind, and without Docker holdfast's embedded cluster"
+      untested: "k3d, which is used only if you ask for it"
     scripts/health-check.sh, all services run: {ids: [BS-602], fallback_tag: bud-stack.readiness}
     run_auth_tests.sh: {ids: [BS-101, BS-102, BS-121, BS-123, BS-124, BS-126, BS-141, BS-144, BS-147, BS-161, BS-163], tag: bud-stack.auth}
     scripts/teardown.sh:
       ids: [HF-06, HF-09]
-      untested: "k3d and kind; holdfast has only created and removed its embedded cluster"
+      untested: "k3d; holdfast has created and removed only kind and embedded clusters"
   set-up options:
     setup-k3d.sh, teardown-k3d.sh: {ids: [HF-09], how: "a k3d cluster", untested: "holdfast has never run on k3d"}
     setup-existing-cluster.sh, --context, --namespace: [HF-09]

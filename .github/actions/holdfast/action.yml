@@ -38,7 +38,7 @@ inputs:
     description: The name of the artifact and the history. By default, one for each job and matrix entry.
     default: ""
   sudo:
-    description: Whether to run as root. That is needed only if holdfast creates the cluster itself.
+    description: Whether to run as root. That is needed only for the embedded cluster.
     default: "false"
 outputs:
   exit-code:

@@ -39,7 +39,7 @@ def install() -> int:
     state_dir = Path(tempfile.mkdtemp(prefix="holdfast-", dir=os.environ["RUNNER_TEMP"]))
     uv, python = ["sh", str(CHECKOUT / ".ci/uv"), "--quiet"], str(state_dir / "venv/bin/python")
     sync = [*uv, "sync", "--project", str(CHECKOUT), "--frozen", "--no-dev"]
-    sync += ["--all-extras", "--no-extra", "embedded"]  # the report, and the client of every store
+    sync += ["--all-extras", "--no-extra", "embedded", "--no-extra", "go"]  # the report, and the stores' clients
     if "--no-report" in _input("args").split():
         sync += ["--no-extra", "report"]
     # Only an editable install takes the checkout for its workspace. uv's cache would miss a change of the code.

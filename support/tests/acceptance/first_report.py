@@ -8,15 +8,15 @@ _GUIDE = DOCS / "guides/test-a-database.md"
 
 
 def first_screen() -> list[str]:
-    """Return the commands above the README's first section: the embedded run and the project's tests."""
+    """Return the commands above the README's first section: the first run and the project's tests."""
     first_section = _section_lines(README.read_text(encoding="utf-8"))[0][0]
     blocks = [block for block in blocks_of(README) if block.line < first_section]
     return [command.text for block in blocks for command in commands_of(block)]
 
 
-def embedded_run() -> str:
+def first_run() -> str:
     """Return the README's command for a user without a cluster."""
-    (command,) = (command for command in first_screen() if command.startswith("HOLDFAST_PLATFORM=embedded "))
+    (command,) = (command for command in first_screen() if command.startswith("HOLDFAST_PLATFORM=auto "))
     return command
 
 

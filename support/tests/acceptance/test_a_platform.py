@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import re
+import shutil
 import subprocess
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -31,7 +32,10 @@ def test_the_embedded_run_of_the_readme_ends_with_a_green_smoke_and_a_report(run
         down = run(HOLDFAST, "down")
         assert down.code == 0, down.trouble
     began, folders = time.time(), EmbeddedProvider().folders
-    ran = run("bash", "-c", first_report.embedded_run(), env=without_uv(tmp_path) | {"KUBECONFIG": None})
+    environment = without_uv(tmp_path) | {"KUBECONFIG": None}
+    if shutil.which("dockerd"):  # the later tests need the embedded cluster
+        environment["DOCKER_CONTEXT"] = "none"
+    ran = run("bash", "-c", first_report.first_run(), env=environment)
     assert ran.code == 0, ran.trouble
     assert re.search(r"All \d+ scenarios passed", ran.text), ran.text
     assert (reports_dir() / "latest" / "index.html").stat().st_mtime > began

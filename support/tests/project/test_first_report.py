@@ -29,7 +29,7 @@ def program(file: Path, text: str) -> None:
 
 def test_the_first_screen_has_the_main_job_and_the_tests() -> None:
     embedded, tests = first_report.first_screen()
-    assert embedded == first_report.embedded_run()
+    assert embedded == first_report.first_run()
     assert embedded.endswith(" holdfast test --tags @smoke")
     assert tests == ".ci/test"
 

@@ -12,7 +12,7 @@ from support.tests.manual.reader import Reader
 
 def test_the_commands_for_a_fresh_machine_are_in_the_first_forty_lines():
     first = [line.strip() for line in README.read_text().splitlines()[:40]]
-    assert first.index("```gherkin") < first.index(first_report.embedded_run()) < first.index(".ci/test")
+    assert first.index("```gherkin") < first.index(first_report.first_run()) < first.index(".ci/test")
 
 
 def test_the_readme_leads_to_the_manuals_home_page_which_lists_every_page():

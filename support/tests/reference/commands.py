@@ -76,7 +76,7 @@ EXIT_CODES = {
     ExitCode.MISSING_RIGHT: "An RBAC permission is missing, or the cluster rejects your credentials.",
     ExitCode.UNKNOWN_TAG: "A [tag](tags.md) is unknown or misspelt.",
     ExitCode.UNKNOWN_SYSTEM: "The example system or the profile does not exist.",
-    ExitCode.NOT_ROOT: "holdfast's own cluster needs root.",
+    ExitCode.NOT_ROOT: "The embedded cluster needs root.",
     ExitCode.NO_DISK_SPACE: "The disk of this machine is full.",
     ExitCode.IN_THE_WAY: "Another run or another cluster is using what holdfast needs. Or holdfast's own cluster "
     f"would have to be [recreated]({_LAB}#recreate-the-cluster).",
