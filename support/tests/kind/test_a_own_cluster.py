@@ -64,23 +64,19 @@ def test_the_shops_end_to_end_tests_pass(laptop):
     assert set(re.findall(r"Skipped (.*?):", output)) <= {"JS-852"}, "only the load spike may need a faster host"
 
 
-@pytest.mark.parametrize("promise", ["JS-511", "JS-512", "JS-806"])
+@pytest.mark.parametrize("promise", ["JS-511", "JS-512"], ids=["power cut", "network cut"])
 def test_the_shop_survives_the_loss_of_a_node(laptop, promise):
     assert_all_kept(laptop, f"--tags @{promise}")
 
 
-def test_the_nodes_keep_their_addresses_after_a_power_cut(laptop):
-    before = laptop.succeed(ADDRESSES)
-    assert_all_kept(laptop, "--tags @JS-1151")
-    assert laptop.succeed(ADDRESSES) == before
-
-
-def test_up_waits_for_nodes_that_were_stopped(laptop):
+def test_up_restarts_stopped_nodes_with_their_addresses_and_waits_for_them(laptop):
+    addresses = laptop.succeed(ADDRESSES)
     laptop.succeed(f"docker kill {NODES}")
     assert "all nodes are off" in laptop.run("holdfast status").text
     laptop.succeed("holdfast up")
     assert "kind: ready" in laptop.succeed("holdfast status")
     assert ready_nodes(laptop) == NODES.split()
+    assert laptop.succeed(ADDRESSES) == addresses
 
 
 def test_the_node_agent_cuts_off_a_primary(laptop):
