@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import shutil
 import subprocess
 from collections.abc import Sequence
@@ -9,8 +10,9 @@ from pathlib import Path
 
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.limits import scale_timeout
-from holdfast.base.paths import state_dir
+from holdfast.base.paths import cache_dir, state_dir
 from holdfast.clusters.base import ClusterProvider
+from holdfast.programs.cache import mark_if_new
 from holdfast.programs.commands import CommandFailed
 from holdfast_lab.embedded import programs, routes
 from holdfast_lab.embedded.layout import Folders
@@ -47,12 +49,14 @@ def run(platform: LabProvider, arguments: Sequence[str], *, stdin: str | None = 
 
     Raises CommandFailed if it fails or takes longer than the timeout `within`, in seconds.
     """
+    mark_if_new(discovery_cache := cache_dir() / "kubectl")  # kubectl's default is in the home folder
     command = ["kubectl", "--kubeconfig", str(platform.kubeconfig), *arguments]
     path = program(platform)
     try:
         result = subprocess.run(
             command,
             executable=path,
+            env={**os.environ, "KUBECACHEDIR": str(discovery_cache)},
             input=stdin,
             capture_output=True,
             text=True,

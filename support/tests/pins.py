@@ -132,7 +132,7 @@ def _check_npm(scratch: Path) -> Source:
     home.mkdir()
     gone = []
     try:
-        report.install_into(home, "--cache", str(scratch / "npm"))
+        report.install_into(home)
     except Refusal as refusal:
         gone = [refusal.sentence]
     return Source("reports/package-lock.json", "always", len(json.loads(lock.read_text())["packages"]) - 1, gone)

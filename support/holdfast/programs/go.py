@@ -51,6 +51,7 @@ class Go:
             "GOTOOLCHAIN": "local",  # never fetch another one
             "GOWORK": "off",
             "GOCACHE": str(self.cache / _BUILD_CACHE),
+            "TEST_TELEMETRY_DIR": str(self.cache / _BUILD_CACHE / "telemetry"),  # Go's counters stay out of ~/.config
             "GOMODCACHE": str(self.cache / _MODULE_CACHE),
             "GOFLAGS": "-modcacherw -buildvcs=false",  # the first so that the cache can be removed
             "CGO_ENABLED": "0",

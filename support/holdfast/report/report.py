@@ -234,12 +234,15 @@ def _renderer_dir() -> Path:
     return cache_dir() / f"report-{digest}"
 
 
-def install_into(install_dir: Path, *flags: str) -> None:
-    """Install the renderer into a folder with `npm ci` and these flags. Raise `Refusal` if npm fails."""
+def install_into(install_dir: Path) -> None:
+    """Install the renderer into a folder with `npm ci`. Raise `Refusal` if npm fails."""
     for name in ("package.json", "package-lock.json"):
         shutil.copyfile(_CONFIG_DIR / name, install_dir / name)
-    arguments = ["ci", "--omit=dev", "--ignore-scripts", "--no-audit", "--no-fund", *flags]
-    with _start_node(_find_npm(), *arguments, "--prefix", install_dir) as process:
+    arguments = ["ci", "--omit=dev", "--ignore-scripts", "--no-audit", "--no-fund", "--no-update-notifier"]
+    with (
+        tempfile.TemporaryDirectory(prefix="holdfast-npm-") as downloads,  # npm's default is in the home folder
+        _start_node(_find_npm(), *arguments, "--cache", downloads, "--prefix", install_dir) as process,
+    ):
         _wait_for_success(process, _INSTALL_TIMEOUT_S, "Installing the report's renderer", _NPM_HINT)
 
 

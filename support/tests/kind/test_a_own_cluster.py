@@ -41,8 +41,10 @@ def test_the_first_command_of_the_readme_needs_only_python_and_docker(laptop):
     output = laptop.succeed(first_report.first_run(), HOLDFAST_PLATFORM="")
     assert re.search(r"All \d+ scenarios passed", output), output
     assert "8 of 8 tests kept" in (laptop.clone / "reports/latest/index.html").read_text()
-    assert ready_nodes(laptop) == NODES.split()
     assert (laptop.home / ".kube/config").read_text() == OTHER_KUBECONFIG
+    others = "find ~ -name 'holdfast*' -prune -o -type f -print"
+    assert laptop.succeed(others).split() == [f"{laptop.home}/.kube/config"], "only holdfast's folders have changed"
+    assert ready_nodes(laptop) == NODES.split()
 
 
 def test_the_chosen_subnets_are_used_and_the_network_plugin_has_no_limit(laptop):
@@ -79,9 +81,11 @@ def test_up_restarts_stopped_nodes_with_their_addresses_and_waits_for_them(lapto
     assert laptop.succeed(ADDRESSES) == addresses
 
 
-def test_the_node_agent_cuts_off_a_primary(laptop):
-    laptop.succeed("holdfast up --with patroni")
-    assert_all_kept(laptop, "--profile patroni --tags @PG-113")
+def test_the_node_agent_shows_that_a_cut_off_primary_loses_asynchronous_writes(laptop):
+    ran = laptop.run("holdfast test --profile patroni --tags @PG-113")
+    assert ran.code == ExitCode.PROMISE_BROKEN, ran.trouble
+    assert re.search(r"stops confirming writes within \d+ seconds ... passed", ran.text)
+    assert "no synchronous replica; confirmed writes missing" in ran.text
 
 
 def test_down_leaves_no_container_and_no_volume(laptop):
