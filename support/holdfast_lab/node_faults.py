@@ -57,8 +57,8 @@ class ContainerEngine(Protocol):
     def unpause(self, name: str) -> None:
         """Resume a paused node. Does nothing if it is not paused."""
 
-    def why_cannot_execute(self, name: str) -> str:
-        """Return why scripts cannot be run in this running node's network, or "" if they can."""
+    def why_cannot_cut_off(self, name: str) -> str:
+        """Return why this running node cannot be disconnected with nft, or "" if it can."""
 
     def execute(self, name: str, script: str) -> str:
         """Run a shell script in a running node's network, and return its output."""
@@ -184,7 +184,7 @@ class ContainerNodeFaults:
         _cancel_timers(self.engine.platform, "power_on")
 
     def why_cannot_cut_off(self, node: str) -> str:
-        return self.engine.why_cannot_execute(node) if self.is_powered(node) else ""
+        return self.engine.why_cannot_cut_off(node) if self.is_powered(node) else ""
 
     def cut_off(self, node: str, *, back_after: float) -> None:
         """Drop all network traffic to and from a node, for at most `back_after` seconds."""

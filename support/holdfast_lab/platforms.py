@@ -23,7 +23,7 @@ def default() -> str:
     """
     if existing := _existing():
         return existing
-    return KIND.name if client.is_only_choice() or client.is_engine_installed() else EMBEDDED
+    return KIND.name if client.is_required() or client.is_engine_installed() else EMBEDDED
 
 
 def with_cluster() -> str:

@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import Protocol
 
 from holdfast.clusters.base import ClusterProvider, NodeFaults, NodeState
-from holdfast_lab.recipes import ImageSets
+from holdfast_lab.recipes import ImageSetLister
 
 
 class LabProvider(ClusterProvider, Protocol):
@@ -30,7 +30,7 @@ class LabProvider(ClusterProvider, Protocol):
     def runs_on_this_machine(self) -> bool:
         """Return whether the nodes share their CPUs with this process."""
 
-    def up(self, nodes: int, image_sets: ImageSets = tuple) -> None:
+    def up(self, nodes: int, list_images: ImageSetLister = lambda: ()) -> None:
         """Create or repair the cluster, and build and load these images.
 
         This is quick if the cluster is already running. Raises Refusal on failure.

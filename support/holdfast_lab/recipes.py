@@ -32,7 +32,7 @@ BASE_PACKAGES = (
     "util-linux",
 )
 PARALLEL_BUILDS = 3  # a build spends about half its time waiting for the package server and the disk
-# uv's name for Debian 12, by CPU architecture.
+# uv's --python-platform for Debian 12 (glibc 2.36), by CPU architecture.
 _WHEEL_PLATFORMS = {"amd64": "x86_64-manylinux_2_36", "arm64": "aarch64-manylinux_2_36"}
 ARCHITECTURES = tuple(_WHEEL_PLATFORMS)
 
@@ -41,9 +41,10 @@ ARCHITECTURES = tuple(_WHEEL_PLATFORMS)
 class Recipe:
     """The instructions for building one image: its names, its Containerfile and its build context.
 
-    `files` and `downloads` map a path in the build context to what is copied there. `requirements` is installed into
-    the context's `packages/`, so that the build needs no package index. `program` is compiled and copied into the
-    context under its name. `base` is the recipe of the FROM image, if that is one of the examples' images.
+    `files` maps a path in the build context to the file or folder that is copied there, and `downloads` to a conda
+    environment or Maven jars. `requirements` is installed into the context's `packages/`, so that the build needs no
+    package index. `program` is compiled and copied into the context under its name. `base` is the recipe of the FROM
+    image if that is another example image, and None for BASE_IMAGE.
     """
 
     names: Sequence[str]
@@ -82,12 +83,14 @@ class ImageSet:
         return digest(recipe.key() for recipe in self.recipes)
 
 
-# A function, because listing the images may download packages and compile programs, beside other work.
-ImageSets = Callable[[], Sequence[ImageSet]]
+# Listing the images may download packages and compile programs, so it is deferred until the cluster is starting.
+ImageSetLister = Callable[[], Sequence[ImageSet]]
 
 
 @contextmanager
-def build_context(recipe: Recipe, architecture: str, steps: ProgressReporter) -> Iterator[Path]:
+def build_context(
+    recipe: Recipe, architecture: str, steps: ProgressReporter, parent: Path | None = None
+) -> Iterator[Path]:
     """Yield a temporary folder with the recipe's Containerfile and inputs, for Linux on "amd64" or "arm64"."""
     sources = dict(recipe.files)
     for name, packages in recipe.downloads.items():
@@ -97,7 +100,7 @@ def build_context(recipe: Recipe, architecture: str, steps: ProgressReporter) ->
         sources[name] = packages.prefix
     if recipe.program:
         sources[recipe.program.name] = go_build.build(recipe.program, cache_dir(), steps, architecture)
-    with tempfile.TemporaryDirectory(prefix="holdfast-image-") as folder:
+    with tempfile.TemporaryDirectory(prefix="holdfast-image-", dir=parent) as folder:
         context = Path(folder)
         for relative_path, source in sources.items():
             target = context / relative_path

@@ -72,7 +72,7 @@ class NodeFaults(Protocol):
         """Return whether the node is powered on."""
 
     def why_cannot_cut_off(self, node: str) -> str:
-        """Return why this host cannot reach into the node's network, or "" if it can."""
+        """Return why the node cannot be disconnected, or "" if it can."""
 
     def cut_off(self, node: str, *, back_after: float) -> None:
         """Drop all packets between this node and the others, in both directions. Its processes keep running."""

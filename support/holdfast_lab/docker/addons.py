@@ -31,7 +31,7 @@ def image_sets() -> list[ImageSet]:
 
 def install(platform: LabProvider) -> None:
     """Apply the ingress controller, and metrics-server if it has been built. Raises CommandFailed."""
-    files = [addons.TRAEFIK]
+    files = ["traefik.yaml"]
     if platform_images.has_metrics(Folders.for_current_user()):
         files.append(addons.METRICS)
     manifests = "\n---\n".join((HERE / "manifests" / name).read_text() for name in files)

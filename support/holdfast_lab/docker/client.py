@@ -19,7 +19,8 @@ COMMAND_TIMEOUT_S = 600.0
 BUILD_TIMEOUT_S = 3600.0  # also for other commands that download or copy gigabytes
 _RESPONSE_TIMEOUT_S = 10.0  # a daemon that is starting or hung accepts connections, but does not respond
 DEFAULT_SOCKET = Path("/var/run/docker.sock")
-# The nodes and the images must both have the daemon's own CPU architecture. Attestations are of no use in a node.
+# Clear the user's default platform, so that nodes and images have the daemon's CPU architecture. Attestations would
+# turn each image into an index, of which a node can import only a part.
 ENVIRONMENT = {"DOCKER_DEFAULT_PLATFORM": "", "BUILDX_NO_DEFAULT_ATTESTATIONS": "1"}
 
 
@@ -51,7 +52,7 @@ def daemon() -> Daemon:
     except CommandFailed as failed:
         if "permission denied" in failed.output.lower():
             remedy = "Join the group `docker` with `sudo usermod -aG docker $USER`, and log in again."
-            raise Refusal("This user may not use Docker.", remedy, ExitCode.NO_PLATFORM) from failed
+            raise Refusal("You do not have permission to use Docker.", remedy, ExitCode.NO_PLATFORM) from failed
         raise Refusal(
             f"Docker does not respond: {failed}.",
             "Start Docker Desktop, or the daemon with `sudo systemctl start docker`. Then run the same command again.",
@@ -77,9 +78,21 @@ def is_engine_installed() -> bool:
     return os.path.lexists(DEFAULT_SOCKET) or shutil.which("dockerd", path=search_path) is not None
 
 
-def is_only_choice() -> bool:
-    """Return whether this operating system can have a local cluster only in Docker."""
+def is_required() -> bool:
+    """Return whether a local cluster needs Docker here, because the embedded one runs only on Linux."""
     return sys.platform != "linux"
+
+
+def shared_folder() -> Path | None:
+    """Return where to put temporary files that the Docker client must see, or None for the usual place.
+
+    Ubuntu's Docker snap has a private /tmp, and may not read hidden folders.
+    """
+    if not (shutil.which("docker") or "").startswith("/snap/"):
+        return None
+    folder = Path.home() / "snap/docker/common"
+    folder.mkdir(parents=True, exist_ok=True)
+    return folder
 
 
 def published_address() -> str:

@@ -1,4 +1,4 @@
-"""Builds images with `docker build`. They stay in Docker, where a tag with the cache key marks each finished build."""
+"""Builds images with `docker build`. Each is also tagged with a hash of its inputs, so that it is built only once."""
 
 from __future__ import annotations
 
@@ -51,14 +51,14 @@ def is_current(recipe: Recipe, image_ids: Mapping[str, str]) -> bool:
 def _built_images() -> dict[str, str]:
     """Return the id of each image that holdfast has built in Docker, by name.
 
-    A user's image that is based on one of them inherits the label, but does not have the prefix.
+    The name must begin with `localhost/holdfast/` too, because a user's image inherits the label from one of ours.
     """
     lines = docker("images", "--filter", f"label={_LABEL}", "--format", "{{.Repository}}:{{.Tag}} {{.ID}}").splitlines()
     return {name: image_id for name, image_id in map(str.split, lines) if name.startswith(f"{PREFIX}/")}
 
 
 def _remove_former_version(recipe: Recipe, former_id: str) -> None:
-    """Remove the image that a new build has replaced, or only its old names if the content is the same."""
+    """Remove the previous build's tags. Docker deletes an image with its last tag."""
     current_names = (*recipe.names, versioned_name(recipe))
     names = [name for name, image_id in _built_images().items() if image_id == former_id and name not in current_names]
     if names:
@@ -112,7 +112,7 @@ class ImageBuilder:
         with (
             self.steps.step(f"building the image {title}", usually_s=_TYPICAL_BUILD_S),
             explain_build_failure(f"The image {title}"),
-            build_context(recipe, self.architecture, self.steps) as context,
+            build_context(recipe, self.architecture, self.steps, client.shared_folder()) as context,
         ):
             docker("build", *flags, "--file", context / "Containerfile", context, within=client.BUILD_TIMEOUT_S)
 
@@ -127,4 +127,4 @@ def purge(steps: ProgressReporter) -> None:
             with steps.step("removing holdfast's images from Docker", usually_s=5):
                 docker("rmi", *names)
     except (Refusal, CommandFailed) as error:
-        steps.say(f"Any images named {PREFIX}/... stay in Docker: {error}")
+        steps.say(f"holdfast's images could not be removed from Docker: {error}")

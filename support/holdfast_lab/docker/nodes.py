@@ -12,7 +12,7 @@ from holdfast.base.files import write_atomically
 from holdfast.base.paths import state_dir
 from holdfast_lab import freshness
 from holdfast_lab.docker.client import docker
-from holdfast_lab.docker.tools import CLUSTER, ClusterTool
+from holdfast_lab.docker.tools import CLUSTER, NODE_IMAGE_VARIABLE, ClusterTool
 
 
 @dataclass(frozen=True)
@@ -64,10 +64,11 @@ class DockerEngine:
         return self.cluster_tool.name
 
     def containers(self) -> list[NodeContainer]:
-        """Return the nodes of the cluster that has holdfast's name, whoever created it, control plane first."""
+        """Return the nodes of the cluster named `holdfast`, whoever created it, control plane first."""
         flags = ["--all", "--no-trunc", "--filter", f"label={self.cluster_tool.label}={CLUSTER}"]
         lines = docker("ps", *flags, "--format", "{{.Names}} {{.ID}} {{.State}}").splitlines()
-        nodes = [NodeContainer(*line.split()) for line in lines]
+        # k3d's helper container has the cluster's label too, and keeps running with Docker Desktop.
+        nodes = [NodeContainer(*line.split()) for line in lines if not line.startswith(f"k3d-{CLUSTER}-tools ")]
         return sorted(nodes, key=lambda node: (node.name != self.cluster_tool.control_plane_node, node.name))
 
     def _own_nodes(self) -> list[NodeContainer]:
@@ -77,6 +78,7 @@ class DockerEngine:
         return nodes if any(node.id in recorded for node in nodes) else []
 
     def names(self) -> Sequence[str]:
+        """Return the nodes' names, or none if the cluster named `holdfast` is somebody else's."""
         return [node.name for node in self._own_nodes()]
 
     def running(self) -> Collection[str]:
@@ -91,7 +93,7 @@ class DockerEngine:
             docker("wait", *running)
 
     def start(self, names: Sequence[str]) -> None:
-        """Start the nodes in the order of their former addresses, because Docker gives each the lowest free one."""
+        """Start the nodes in address order, so that each gets its old address: Docker assigns the lowest free one."""
         stopped = [node.name for node in self._own_nodes() if node.name in names and not node.is_on]
         order = NodeRecord.read(self.platform).by_address
         if stopped:
@@ -118,10 +120,10 @@ class DockerEngine:
         addresses = self._inspect("{{range .NetworkSettings.Networks}}{{.IPAddress}} {{end}}")
         return sorted(addresses, key=lambda name: ipaddress.ip_address(addresses[name].split()[0]))
 
-    def why_cannot_execute(self, name: str) -> str:
+    def why_cannot_cut_off(self, name: str) -> str:
         if docker("exec", name, "sh", "-c", "command -v nft || true").strip():
             return ""
-        return f"the image of the node {name} has no nft, with which holdfast cuts it off; use a newer one"
+        return f"holdfast needs `nft` to disconnect the node {name}: set {NODE_IMAGE_VARIABLE} to a newer image"
 
     def execute(self, name: str, script: str) -> str:
         return docker("exec", name, "sh", "-c", script)

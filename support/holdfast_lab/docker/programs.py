@@ -4,12 +4,14 @@ from __future__ import annotations
 
 import shutil
 import sys
+from contextlib import suppress
 from pathlib import Path
 
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.paths import cache_dir
 from holdfast.base.progress import ProgressReporter
 from holdfast.programs import go_build, toolchain
+from holdfast.programs.commands import CommandFailed
 from holdfast_lab import kubectl
 from holdfast_lab.docker.client import docker
 from holdfast_lab.docker.tools import KIND, ClusterTool
@@ -34,7 +36,7 @@ def require_obtainable(tool: ClusterTool) -> None:
         raise Refusal(f"{tool.name} is not on the PATH.", remedy, ExitCode.NO_PLATFORM)
 
 
-def cluster_tool(tool: ClusterTool, steps: ProgressReporter) -> Path:
+def ensure_tool(tool: ClusterTool, steps: ProgressReporter) -> Path:
     """Return the path of kind or k3d, compiling kind if necessary. Raises Refusal on failure."""
     require_obtainable(tool)
     return Path(installed_tool(tool) or go_build.build(programs.KIND, cache_dir(), steps))
@@ -48,7 +50,8 @@ def get_kubectl(platform: LabProvider, node: str, architecture: str, steps: Prog
     if sys.platform == "linux" and architecture == toolchain.HOST_ARCHITECTURE:
         copy.parent.mkdir(exist_ok=True)
         unfinished = copy.with_suffix(".unfinished")
-        docker("cp", "--follow-link", f"{node}:/bin/kubectl", unfinished)
-        unfinished.rename(copy)
-    elif not kubectl.find(platform):
+        with suppress(CommandFailed):  # as with Docker 29.5.1, or in a folder that the Docker snap cannot write to
+            docker("cp", "--follow-link", f"{node}:/bin/kubectl", unfinished)
+            unfinished.rename(copy)
+    if not kubectl.find(platform):
         go_build.build(programs.KUBECTL, cache_dir(), steps)

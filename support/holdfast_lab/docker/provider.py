@@ -5,11 +5,11 @@ from __future__ import annotations
 import ipaddress
 import shutil
 import tempfile
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field, replace
 from pathlib import Path
-from typing import Any
+from typing import Any, TypeVar
 
 from hamcrest import anything, empty
 from hamcrest.core.matcher import Matcher
@@ -18,7 +18,7 @@ from holdfast.base.english import counted
 from holdfast.base.errors import Broken, ExitCode, Refusal, Unknown
 from holdfast.base.limits import scale_timeout
 from holdfast.base.progress import ProgressReporter
-from holdfast.base.waiting import Deadline, eventually
+from holdfast.base.waiting import eventually
 from holdfast.clusters.base import ClusterStatus, HostPrerequisite, NodeState
 from holdfast.kube.kubeconfig import read as read_kubeconfig
 from holdfast.programs.commands import CommandFailed, run
@@ -29,9 +29,20 @@ from holdfast_lab.docker.tools import CLUSTER, KIND, NODE_IMAGE_VARIABLE, Cluste
 from holdfast_lab.embedded import host, platform_images, readiness
 from holdfast_lab.embedded.layout import Folders
 from holdfast_lab.node_faults import ContainerNodeFaults, cancel_all_timers
-from holdfast_lab.recipes import ARCHITECTURES, ImageSets, Recipe
+from holdfast_lab.recipes import ARCHITECTURES, ImageSetLister, Recipe
 
 LISTING_TIMEOUT_S = 60.0  # for the container runtime of a node to start, or to list an imported image
+T = TypeVar("T")
+
+
+def _poll_nodes(query: Callable[[], T], expected: Matcher[Any], problem: str) -> T:
+    """Repeat a query until all nodes respond and its result is as expected. Raises Refusal on timeout."""
+    try:
+        timeout = scale_timeout(LISTING_TIMEOUT_S)
+        return eventually(lambda _: query(), expected, timeout, problem, retrying=(CommandFailed,))
+    except (Broken, Unknown) as error:
+        remedy = "Check that Docker has free disk space, with `docker system df`, and run `holdfast up` again."
+        raise Refusal(str(error), remedy, ExitCode.PLATFORM_FAILED) from error
 
 
 @dataclass
@@ -71,15 +82,15 @@ class DockerProvider:
     def runs_on_this_machine(self) -> bool:
         return ipaddress.ip_address(client.published_address()).is_loopback
 
-    def up(self, nodes: int, image_sets: ImageSets = tuple) -> None:
-        """Create or restart the cluster while the images are built, load them, and wait until everything is ready."""
+    def up(self, nodes: int, list_images: ImageSetLister = lambda: ()) -> None:
+        """Build the images and start the cluster in parallel. Then load the images, and wait until all is ready."""
         daemon, settings = self._usable_daemon(), ClusterSettings.from_environment()
-        self._require_nothing_foreign()
+        self._refuse_if_not_ours()
         builder = images.ImageBuilder(daemon.architecture, self.steps)
 
         def build_images() -> list[Recipe]:
             recipes: list[Recipe] = []
-            for image_set in (*addons.image_sets(), *image_sets()):
+            for image_set in (*addons.image_sets(), *list_images()):
                 recipes += image_set.recipes
             builder.build_all(recipes)
             return recipes
@@ -88,7 +99,7 @@ class DockerProvider:
             building = pool.submit(build_images)
             try:
                 if self.engine.names() and NodeRecord.read(self.name).is_complete:
-                    self._restart(daemon)
+                    self._repair(daemon)
                 else:
                     self._create(nodes, settings, daemon)
                 recipes = building.result()
@@ -97,18 +108,22 @@ class DockerProvider:
         self._finish_starting(has_new_images=bool(self._load_missing(recipes)))
 
     def _create(self, nodes: int, settings: ClusterSettings, daemon: client.Daemon) -> None:
-        """Create the cluster, in place of one whose creation was interrupted."""
+        """Create the cluster. First remove any half-created one."""
         if self.engine.names():
             self.steps.say("the last `holdfast up` was interrupted; creating the cluster again")
         self._remove()
         arguments, configuration = self.cluster_tool.create(nodes, client.published_address(), settings)
-        programs.cluster_tool(self.cluster_tool, self.steps)  # compiling it is a step of its own
+        programs.ensure_tool(self.cluster_tool, self.steps)
+        self._refuse_if_not_ours()  # again, because compiling may have taken a minute
         with self.steps.step(f"creating a cluster with {self.name}", usually_s=60):
             try:
                 self._run_tool(*arguments, stdin=configuration)
-            finally:  # also after Ctrl-C, so that the next command may remove the nodes
-                if created := [node.id for node in self.engine.containers()]:
-                    NodeRecord(created).save(self.name)
+            except BaseException as error:
+                # Even after Ctrl-C, a later `up` or `down` must be able to delete the nodes. Unless they are not ours.
+                if "already exist" not in str(error):
+                    self._record_nodes()
+                raise
+        created = self._record_nodes()
         self._get_access(daemon)
         names = self.engine.names()
         with self.steps.step("waiting until all nodes are ready", usually_s=20):
@@ -116,7 +131,14 @@ class DockerProvider:
             addons.configure_new_cluster(self, names)
         NodeRecord(created, self.engine.names_by_address(), is_complete=True).save(self.name)
 
-    def _restart(self, daemon: client.Daemon) -> None:
+    def _record_nodes(self) -> list[str]:
+        """Save the ids of the cluster's containers as the proof that holdfast created them, and return them."""
+        container_ids = [node.id for node in self.engine.containers()]
+        if container_ids:
+            NodeRecord(container_ids).save(self.name)
+        return container_ids
+
+    def _repair(self, daemon: client.Daemon) -> None:
         """Start the nodes that are off, and revert the faults that a killed run has left."""
         self.node_faults.revert_all()
         replace(NodeRecord.read(self.name), by_address=self.engine.names_by_address()).save(self.name)
@@ -136,7 +158,7 @@ class DockerProvider:
         nodes, since = list(start_times), min(start_times.values())
         if has_new_images or readiness.not_ready(self.kubeconfig, nodes, since):
             with self.steps.step("waiting until all nodes and add-ons are ready", usually_s=15):
-                readiness.wait_until_ready(self.kubeconfig, nodes, since, namespaces=[])
+                readiness.wait_until_ready(self.kubeconfig, nodes, since, namespaces=[])  # only the nodes, no pods
                 addons.install(self)
                 readiness.wait_until_ready(self.kubeconfig, nodes, since)
                 if platform_images.has_metrics(Folders.for_current_user()):
@@ -150,7 +172,7 @@ class DockerProvider:
         """Run kind or k3d and return its output. Raises Refusal if it fails."""
         # Never modify the user's kubeconfig, nor a cluster of the same name in another container engine.
         environment = {"KUBECONFIG": str(self.kubeconfig), "KIND_EXPERIMENTAL_PROVIDER": "docker", **client.ENVIRONMENT}
-        command = [programs.cluster_tool(self.cluster_tool, self.steps), *arguments]
+        command = [programs.ensure_tool(self.cluster_tool, self.steps), *arguments]
         self.kubeconfig.parent.mkdir(parents=True, exist_ok=True)
         try:
             return run(command, env=environment, stdin=stdin.encode(), within=client.BUILD_TIMEOUT_S).stdout
@@ -168,13 +190,12 @@ class DockerProvider:
 
     def _load_missing(self, recipes: Sequence[Recipe]) -> Sequence[Recipe]:
         """Load the images that a node lacks, and return them. Raises Refusal if a node then still lacks one."""
-        names = self._missing_images(recipes, anything(), "The nodes' images could not be listed")
-        missing = [recipe for recipe in recipes if recipe.names[0] in names]
+        missing = _poll_nodes(lambda: self._missing_images(recipes), anything(), "The nodes did not list their images")
         if not missing:
             return []
         with (
             self.steps.step(f"loading {counted(len(missing), 'image')} into the nodes", usually_s=40),
-            tempfile.TemporaryDirectory(prefix="holdfast-images-") as folder,
+            tempfile.TemporaryDirectory(prefix="holdfast-images-", dir=client.shared_folder()) as folder,
         ):
             tags: list[str] = []
             for recipe in missing:
@@ -183,33 +204,25 @@ class DockerProvider:
             client.docker("save", "--output", archive, *tags, within=client.BUILD_TIMEOUT_S)
             self.load(archive)
             # k3d exits with 0 even if the import fails.
-            self._missing_images(missing, empty(), "Some images did not reach every node")
+            problem = "Some images did not reach every node"
+            _poll_nodes(lambda: [recipe.names[0] for recipe in self._missing_images(missing)], empty(), problem)
         return missing
 
-    def _missing_images(self, recipes: Sequence[Recipe], expected: Matcher[Any], problem: str) -> list[str]:
-        """Return the names of the images that a node lacks, once all nodes respond and the result is as `expected`."""
-        engine = self.engine
-
-        def missing(_: Deadline) -> list[str]:
-            on_nodes = [engine.images(node) for node in engine.names()]
-            return [recipe.names[0] for recipe in recipes if not all(images.is_current(recipe, on) for on in on_nodes)]
-
-        try:
-            return eventually(missing, expected, scale_timeout(LISTING_TIMEOUT_S), problem, retrying=(CommandFailed,))
-        except (Broken, Unknown) as error:
-            remedy = "Check that Docker has free disk space, with `docker system df`, and run `holdfast up` again."
-            raise Refusal(str(error), remedy, ExitCode.PLATFORM_FAILED) from error
+    def _missing_images(self, recipes: Sequence[Recipe]) -> list[Recipe]:
+        """Return the images of which a node lacks the current version. Raises CommandFailed."""
+        ids_by_node = [self.engine.images(node) for node in self.engine.names()]
+        return [recipe for recipe in recipes if not all(images.is_current(recipe, ids) for ids in ids_by_node)]
 
     def down(self) -> None:
         """Remove the cluster. Raises Refusal if holdfast did not create it."""
         client.daemon()
-        self._require_nothing_foreign()
+        self._refuse_if_not_ours()
         self._remove()
 
     def _remove(self) -> None:
         cancel_all_timers(self.name)
         if self.engine.names():
-            programs.cluster_tool(self.cluster_tool, self.steps)
+            programs.ensure_tool(self.cluster_tool, self.steps)
             with self.steps.step("removing the cluster", usually_s=5):
                 self._run_tool(*self.cluster_tool.delete)
         self.kubeconfig.unlink(missing_ok=True)
@@ -217,14 +230,14 @@ class DockerProvider:
             shutil.rmtree(kubectl.copy_from_node(self.name).parent, ignore_errors=True)
             NodeRecord.file(self.name).unlink()
 
-    def _require_nothing_foreign(self) -> None:
+    def _refuse_if_not_ours(self) -> None:
         """Raise Refusal if somebody else's cluster or kubeconfig has the name that holdfast uses for its own."""
         if not self.engine.names() and (containers := self.engine.containers()):
             raise Refusal(
-                f"The {self.name} cluster {CLUSTER} already exists, and nothing shows that holdfast created it. "
+                f"A {self.name} cluster named `{CLUSTER}` already exists, but holdfast has no record of creating it. "
                 "It was not changed.",
                 f"If you do not need it, delete it with `docker rm -fv {' '.join(node.name for node in containers)}`. "
-                "Otherwise set HOLDFAST_PLATFORM to another platform.",
+                "To test it as it is, set HOLDFAST_PLATFORM=existing.",
                 ExitCode.UNSAFE_TARGET,
             )
         if set(read_kubeconfig([self.kubeconfig]).contexts) - {f"{self.name}-{CLUSTER}"}:
@@ -246,14 +259,14 @@ class DockerProvider:
         nodes = self.nodes()
         if not nodes:
             return ClusterStatus(self.name, running=False, summary="there is no cluster; `holdfast up` creates one")
-        if any(node.powered for node in nodes):
+        problems = [f"node {node.name} is off" for node in nodes if not node.powered]
+        if len(problems) == len(nodes):
+            problems = ["all nodes are off"]
+        if not problems:
             since = min(node.since for node in nodes)
-            missing = readiness.not_ready(self.kubeconfig, [node.name for node in nodes], since)
-        else:
-            missing = ["all nodes are off"]
-        missing = missing or [f"node {node.name}" for node in nodes if not node.powered]
-        summary = f"not ready: {', '.join(missing)}; `holdfast up` repairs it" if missing else "ready"
-        return ClusterStatus(self.name, running=not missing, summary=summary, nodes=nodes)
+            problems = readiness.not_ready(self.kubeconfig, [node.name for node in nodes], since)
+        summary = f"not ready: {', '.join(problems)}; `holdfast up` repairs it" if problems else "ready"
+        return ClusterStatus(self.name, running=not problems, summary=summary, nodes=nodes)
 
     def doctor(self) -> list[HostPrerequisite]:
         """Return the host requirements that `holdfast doctor` reports."""
@@ -271,7 +284,7 @@ class DockerProvider:
             tool,
             HostPrerequisite(
                 "memory",
-                daemon.memory_gib >= host.MEMORY_GIB,
+                round(daemon.memory_gib) >= host.MEMORY_GIB,  # a VM reports a little less than it was given
                 f"{daemon.memory_gib:.0f} GiB",
                 f"give Docker at least {host.MEMORY_GIB} GiB",
             ),

@@ -5,6 +5,7 @@ from __future__ import annotations
 import ipaddress
 import os
 import re
+import secrets
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from typing import Any
@@ -22,14 +23,19 @@ SERVICE_SUBNET_VARIABLE = "HOLDFAST_SERVICE_SUBNET"
 _CONTROLLER_MANAGER_ARGS = {"node-monitor-grace-period": f"{NOT_READY_AFTER_S}s"}
 _API_SERVER_ARGS = {f"default-{taint}-toleration-seconds": str(EVICT_AFTER_S) for taint in ("not-ready", "unreachable")}
 _SINGLE_REPLICA_ARGS = {"leader-elect": "false"}  # an election would only kill a starved replica, and slow its restart
-_HEARTBEAT = {"kind": "KubeletConfiguration", "nodeLeaseDurationSeconds": NOT_READY_AFTER_S}  # renewed every quarter
+_KUBELET = {
+    "kind": "KubeletConfiguration",
+    "nodeLeaseDurationSeconds": NOT_READY_AFTER_S,  # the kubelet renews the Lease four times in this period
+    "failCgroupV1": False,  # from 1.35 on, the kubelet would otherwise exit on a host with cgroup v1
+}
 _K3S_KUBELET_FILE = "/etc/holdfast-kubelet.yaml"
 _K3S_KUBELET_ARGS = (
-    f"config={_K3S_KUBELET_FILE}",  # the heartbeat has no flag
+    f"config={_K3S_KUBELET_FILE}",  # the Lease has no flag
     # As in kind, a full host disk neither deletes images, which no registry has, nor evicts pods.
     "image-gc-high-threshold=100",
     "eviction-hard=memory.available<100Mi",
 )
+_REMOTE_API_PORTS = range(20000, 30000)  # below the NodePorts, and the ports of outgoing connections
 _FIRST_MINOR_WITH_RESTART_SETTINGS = 32  # an older kubelet does not start with them
 
 
@@ -91,11 +97,14 @@ def _kind_create_command(nodes: int, api_address: str, chosen: ClusterSettings) 
         "controllerManager": {"extraArgs": _CONTROLLER_MANAGER_ARGS | _SINGLE_REPLICA_ARGS},
         "scheduler": {"extraArgs": _SINGLE_REPLICA_ARGS},
     }
-    networking = {
+    networking: dict[str, object] = {
         "apiServerAddress": api_address,
         "podSubnet": chosen.pod_subnet,
         "serviceSubnet": chosen.service_subnet,
     }
+    if not ipaddress.ip_address(api_address).is_loopback:
+        # kind would look for a free port by listening on that address, which belongs to the daemon's machine.
+        networking["apiServerPort"] = secrets.choice(_REMOTE_API_PORTS)
     settings = {
         "kind": "Cluster",
         "apiVersion": "kind.x-k8s.io/v1alpha4",
@@ -107,11 +116,9 @@ def _kind_create_command(nodes: int, api_address: str, chosen: ClusterSettings) 
 
 
 def _kind_kubelet_patch(node_image: str) -> dict[str, Any]:
-    patch: dict[str, Any] = dict(_HEARTBEAT)
     version = re.search(r":v?1\.(\d+)", node_image)
-    if not version or int(version[1]) >= _FIRST_MINOR_WITH_RESTART_SETTINGS:
-        patch |= {"failCgroupV1": False, **RESTART_SETTINGS}
-    return patch
+    is_old = version and int(version[1]) < _FIRST_MINOR_WITH_RESTART_SETTINGS
+    return _KUBELET if is_old else _KUBELET | RESTART_SETTINGS
 
 
 def _k3d_create_command(nodes: int, api_address: str, chosen: ClusterSettings) -> tuple[Sequence[str], str]:
@@ -131,7 +138,7 @@ def _k3d_create_command(nodes: int, api_address: str, chosen: ClusterSettings) -
         arguments += ["--k3s-arg", f"{flag}@server:0"]
     for setting in _K3S_KUBELET_ARGS:
         arguments += ["--k3s-arg", f"--kubelet-arg={setting}@all"]
-    kubelet = yaml.safe_dump({"apiVersion": "kubelet.config.k8s.io/v1beta1", **_HEARTBEAT})
+    kubelet = yaml.safe_dump({"apiVersion": "kubelet.config.k8s.io/v1beta1", **_KUBELET})
     files = [{"source": kubelet, "destination": _K3S_KUBELET_FILE, "nodeFilters": ["all"]}]
     settings = {"apiVersion": "k3d.io/v1alpha5", "kind": "Simple", "files": files}
     return [*arguments, "--config", "-"], yaml.safe_dump(settings)

@@ -14,7 +14,6 @@ if TYPE_CHECKING:
     from holdfast_lab.embedded.routes import InstallRoute
 
 REQUIRED_MANIFESTS = ("coredns.yaml", "network-policies.yaml", "volumes.yaml")
-TRAEFIK = "traefik.yaml"
 METRICS = "metrics-server.yaml"  # optional
 # Also used for Traefik, because profiles look for the ingress controller here unless their `entrance` says otherwise.
 INGRESS_NAMESPACE = "projectcontour"

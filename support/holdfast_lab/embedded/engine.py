@@ -40,7 +40,7 @@ class PodmanEngine:
     def unpause(self, name: str) -> None:
         self.containers.podman("unpause", name, check=False)
 
-    def why_cannot_execute(self, name: str) -> str:  # noqa: ARG002 - `podman exec` works with every node
+    def why_cannot_cut_off(self, name: str) -> str:  # noqa: ARG002 - every node has nft
         return ""
 
     def execute(self, name: str, script: str) -> str:

@@ -32,7 +32,7 @@ from holdfast_lab.embedded.nodes import NodeContainers, unmount_below
 from holdfast_lab.embedded.outside import ExternalServerManager
 from holdfast_lab.embedded.routes import InstallRoute
 from holdfast_lab.node_faults import ContainerNodeFaults, cancel_all_timers
-from holdfast_lab.recipes import ImageSets
+from holdfast_lab.recipes import ImageSetLister
 
 DEFAULT_NODES = 3  # if one node fails, two are left to take over its pods
 _RECORD_KEYS = {"nodes", "made_of", "complete"}
@@ -113,11 +113,11 @@ class EmbeddedProvider:
     def runs_on_this_machine(self) -> bool:
         return True
 
-    def up(self, nodes: int = DEFAULT_NODES, image_sets: ImageSets = tuple) -> None:
+    def up(self, nodes: int = DEFAULT_NODES, list_images: ImageSetLister = lambda: ()) -> None:
         """Create, restart or repair the cluster, and build and load these images."""
 
         def archives() -> list[ImageArchive]:
-            return images.archives(image_sets(), self.folders, self.steps)
+            return images.archives(list_images(), self.folders, self.steps)
 
         self.require_host()
         RUN_DIR.mkdir(parents=True, exist_ok=True)

@@ -11,7 +11,6 @@ import yaml
 from holdfast.base.progress import ProgressReporter
 from holdfast.programs import conda
 from holdfast.programs.cache import digest
-from holdfast_lab.embedded import addons
 from holdfast_lab.embedded.layout import API_PORT, CONTROL_PLANE, HERE, Folders
 from holdfast_lab.recipes import BASE_IMAGE, PREFIX, Recipe
 
@@ -75,7 +74,7 @@ class Prebuilt:
 
     def ingress_manifests(self, control_plane: str) -> list[dict[str, Any]]:
         """Return Traefik's manifests. After a power cut, the API server's address works sooner than its Service."""
-        manifests = list(yaml.safe_load_all((HERE / "manifests" / addons.TRAEFIK).read_text()))
+        manifests = list(yaml.safe_load_all((HERE / "manifests" / "traefik.yaml").read_text()))
         (daemon_set,) = (manifest for manifest in manifests if manifest["kind"] == "DaemonSet")
         daemon_set["spec"]["template"]["spec"]["containers"][0]["env"] += [
             {"name": "KUBERNETES_SERVICE_HOST", "value": control_plane},

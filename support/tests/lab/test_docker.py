@@ -235,6 +235,33 @@ def test_an_interrupted_creation_is_repeated(shell: Shell) -> None:
     assert platform.status().running
 
 
+def test_a_cluster_that_somebody_else_creates_meanwhile_is_not_adopted(shell: Shell) -> None:
+    platform = DockerProvider(shell.maker)
+    shell.errors["create"] = CommandFailed(["kind"], 1, "ERROR: node(s) already exist for a cluster with the name")
+    with pytest.raises(Refusal, match="already exist"):
+        platform.up(3)
+    with pytest.raises(Refusal, match="no record of creating it"):
+        platform.down()
+
+
+@pytest.mark.parametrize("maker", [K3D])
+def test_the_helper_container_of_k3d_is_no_node(shell: Shell, cluster: DockerProvider) -> None:
+    shell.states["k3d-holdfast-tools"], shell.ids["k3d-holdfast-tools"] = "running", "123"
+    assert [node.name for node in cluster.nodes()] == shell.nodes
+
+
+def test_the_docker_snap_gets_files_that_it_may_read(shell: Shell, monkeypatch: pytest.MonkeyPatch, tmp_path: Path):
+    monkeypatch.setenv("HOME", str(tmp_path))
+    monkeypatch.setattr("shutil.which", lambda tool: f"/snap/bin/{tool}")
+    shell.errors["docker cp"] = CommandFailed(["docker"], 1, "permission denied")
+    monkeypatch.setattr(go_build, "build", compile_kubectl := MagicMock())
+    DockerProvider(shell.maker).up(3)
+    transfers = [line for line in shell.asked if line.startswith(("docker build", "docker save"))]
+    assert transfers
+    assert all(f"{tmp_path}/snap/docker/common/" in line for line in transfers)
+    assert compile_kubectl.call_args[0][0].name == "kubectl"
+
+
 def test_a_node_image_that_cannot_be_pulled_names_the_variable(shell: Shell) -> None:
     output = 'ERROR: failed to create cluster: failed to pull image "kindest/node"\n' + "more\n" * 9
     shell.errors["create"] = CommandFailed(["kind"], 1, output)
@@ -276,6 +303,7 @@ def test_the_api_server_is_published_only_where_the_daemon_is_reached(shell: She
     platform, shell.endpoint = DockerProvider(shell.maker), endpoint
     platform.up(3)
     assert f"apiServerAddress: {address}" in shell.stdin or f"--api-port {address}:random" in " ".join(shell.asked)
+    assert ("apiServerPort" in shell.stdin) == (shell.maker is KIND and endpoint != LOCAL_SOCKET)
     assert platform.runs_on_this_machine() == (endpoint == LOCAL_SOCKET)
 
 
@@ -343,7 +371,7 @@ def test_somebody_elses_cluster_of_the_same_name_is_left_alone(shell: Shell, had
     shell.create_cluster()
     shell.asked.clear()
     for command in (lambda: platform.up(3), platform.down):
-        with pytest.raises(Refusal, match=f"nothing shows.*`docker rm .*{shell.nodes[1]}") as refused:
+        with pytest.raises(Refusal, match=f"no record of.*`docker rm .*{shell.nodes[1]}") as refused:
             command()
         assert refused.value.exit_code == ExitCode.UNSAFE_TARGET
     with pytest.raises(Refusal, match="There is no node"):
@@ -415,7 +443,7 @@ def test_a_node_is_cut_off_from_inside_its_container(shell: Shell, cluster: Dock
 
 def test_cutting_off_a_node_without_nft_is_skipped(shell: Shell, cluster: DockerProvider) -> None:
     shell.nft = ""
-    with pytest.raises(Skipped, match="has no nft"):
+    with pytest.raises(Skipped, match="needs `nft`"):
         node_loss_fault(MagicMock(**{"suite.platform": cluster}), shell.nodes[1], 1, "cut-off")
 
 

@@ -319,9 +319,15 @@ holdfast_lab/delivery.py:
 holdfast_lab/deployed.py:
   operations: delete
   own place: an example in the lab's cluster, whose namespace holdfast_lab/ownership.py checks
-holdfast_lab/docker.py:
-  operations: .delete, .delete, apply
-  own place: the lab's cluster, whose container id was recorded at its creation
+holdfast_lab/docker/addons.py:
+  operations: apply
+  own place: the lab's cluster, whose container ids were recorded at its creation
+holdfast_lab/docker/images.py:
+  operations: rm
+  own place: a layer of the image that is being built
+holdfast_lab/docker/provider.py:
+  operations: .delete, rm
+  own place: the lab's cluster, whose container ids were recorded at its creation
   advice: names the command that deletes a cluster of the same name
 holdfast_lab/prove.py:
   operations: .apply

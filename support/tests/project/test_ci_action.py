@@ -241,4 +241,4 @@ def test_the_job_for_gitlab_names_the_files_that_a_run_writes(tmp_path, monkeypa
 def test_the_job_for_gitlab_installs_the_client_of_every_store() -> None:
     extras = tomllib.loads((shipped_dir() / "pyproject.toml").read_text())["project"]["optional-dependencies"]
     installed = re.search(r"holdfast\[(.+?)\]", GITLAB_JOB.read_text())[1]
-    assert set(installed.split(",")) == set(extras) - {"embedded"}
+    assert set(installed.split(",")) == set(extras) - {"embedded", "go"}

@@ -17,6 +17,7 @@ SOURCES = (
     "support/holdfast/**/*.py",
     "support/holdfast/**/*.sh",
     "support/holdfast_lab/*.py",
+    "support/holdfast_lab/docker/*.py",
     "support/holdfast_examples/*/binding/**/*.py",
     "support/plugins/*/holdfast_*/*.py",
 )

@@ -350,7 +350,7 @@ def test_too_few_jobs_are_inconclusive() -> None:
 
 
 def test_response_cookies_are_sent_back() -> None:
-    text = "csrftoken=abc; expires=Sat, 01 Jan 2027 00:00:00 GMT; Path=/, other=def; HttpOnly"
+    text = "csrftoken=abc; expires=Sat, 01 Jan 2027 00:00:00 GMT; Path=/\nother=def; HttpOnly"
     assert (
         web_session._cookie_header(HttpResponse("GET", "/", 200, "", {"set-cookie": text}))
         == "csrftoken=abc; other=def"

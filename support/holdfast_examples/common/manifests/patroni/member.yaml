@@ -8,7 +8,8 @@ metadata:
 spec:
   template:
     spec:
-      securityContext: {runAsUser: 10002, runAsGroup: 10002, fsGroup: 10002}
+      # Without the policy, some storage classes make the data group-writable at each mount, which the server rejects.
+      securityContext: {runAsUser: 10002, runAsGroup: 10002, fsGroup: 10002, fsGroupChangePolicy: OnRootMismatch}
       terminationGracePeriodSeconds: 30
       volumes:
         - {name: run, emptyDir: {}}

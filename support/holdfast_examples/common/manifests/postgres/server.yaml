@@ -10,7 +10,8 @@ spec:
     spec:
       enableServiceLinks: false
       automountServiceAccountToken: false
-      securityContext: {runAsUser: 10002, runAsGroup: 10002, fsGroup: 10002, runAsNonRoot: true}
+      # Without the policy, some storage classes make the data group-writable at each mount, which the server rejects.
+      securityContext: {runAsUser: 10002, runAsGroup: 10002, fsGroup: 10002, fsGroupChangePolicy: OnRootMismatch, runAsNonRoot: true}
       terminationGracePeriodSeconds: 30
       volumes:
         - {name: run, emptyDir: {}}

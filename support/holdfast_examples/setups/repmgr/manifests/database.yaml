@@ -35,7 +35,8 @@ spec:
     metadata: {labels: {app: orders-db}}
     spec:
       automountServiceAccountToken: false
-      securityContext: {runAsUser: 10002, runAsGroup: 10002, fsGroup: 10002}
+      # Without the policy, some storage classes make the data group-writable at each mount, which the server rejects.
+      securityContext: {runAsUser: 10002, runAsGroup: 10002, fsGroup: 10002, fsGroupChangePolicy: OnRootMismatch}
       terminationGracePeriodSeconds: 15
       topologySpreadConstraints:
         - maxSkew: 1
