@@ -27,7 +27,7 @@ import yaml
 
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.waiting import Deadline
-from holdfast.kube import oidc
+from holdfast.kube import oidc, proxies
 from holdfast.kube.kinds import Json
 from holdfast.kube.kubeconfig import KubeContext
 
@@ -83,8 +83,9 @@ class CredentialProvider:
 
     def credential(self, refused: Credential | None = None) -> Credential:
         """Return the credential for the next request, or raise Refusal. `refused` is one that was just rejected."""
-        user = self._kube_context.user
-        if self._kube_context.cluster["server"].startswith("http:") and not self._kube_context.is_on_this_host:
+        user, cluster = self._kube_context.user, self._kube_context.cluster
+        may_leave_this_host = not self._kube_context.is_on_this_host or cluster.get(proxies.KUBECONFIG_KEY)
+        if cluster["server"].startswith("http:") and may_leave_this_host:
             return Credential()  # like kubectl, send no secret over the network unencrypted
         if user.get("tokenFile") or user.get("token"):
             return self._bearer_credential(self._newest_token(user.get("tokenFile")))

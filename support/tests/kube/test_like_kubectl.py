@@ -144,6 +144,9 @@ CASES = {
     "a path and a query": Case(server="https://127.0.0.1:{port}/k8s?a=b#c"),
     "an upper-case scheme": Case(server="HTTPS://localhost:{port}"),
     "no scheme": Case({}, NO_CA, "127.0.0.1:{port}", certificate="", authorization=""),
+    "no token over HTTP to localhost by proxy": Case(
+        server="http://localhost:{port}", certificate="", authorization="", proxy="http://"
+    ),
     "no token over HTTP": Case(server="http://api.corp.test:{port}", certificate="", authorization="", proxy="http://"),
     "tokenFile": Case({"tokenFile": "token"}),
     "tokenFile before token": Case({"tokenFile": "token", "token": "old"}),
