@@ -269,7 +269,7 @@ def _list_namespaces(cluster: Cluster) -> Iterable[str]:
 def _entry_lines(component: DiscoveredComponent) -> Iterator[str]:
     """Yield the YAML lines of a component's profile entry. A short entry without comments takes one line."""
     short = f"  {_yaml_line(component.name, dict(component.entry))}"
-    if not any(component.comments.values()) and len(short) <= _WIDTH:
+    if not any(component.comments.values()) and not component.guesses and len(short) <= _WIDTH:
         yield short
         return
     yield f"  {_flow_yaml(component.name)}:"
@@ -281,6 +281,9 @@ def _entry_lines(component: DiscoveredComponent) -> Iterator[str]:
         else:
             yield f"    # {comment}"
             yield f"    {_yaml_line(key, value)}"
+    for key, (value, comment) in component.guesses.items():
+        yield f"    # {comment}"
+        yield f"    # {_yaml_line(key, value)}"
 
 
 def _yaml_line(key: str, value: Any, comment: str = "") -> str:

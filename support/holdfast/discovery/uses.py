@@ -24,7 +24,7 @@ _NON_HOST_VARIABLE = re.compile(
 _USES_COMMENT = "the website's pods refer to these stores' Services or Secrets; a scenario crashes each store"
 _EXTERNAL_USES_COMMENT = "the website's pods refer to these stores; to test an external one, set its `fail_over`"
 _UNREAD_ADDRESS = "the address in {}, which is in a Secret. If the store is outside the cluster, add it with `external`"
-_GUESSED_USES_COMMENT = "a guess for {}, by the name of {} in a Secret; a scenario crashes each store"
+_GUESSED_STORES = "whether it uses {}, as the name of {} suggests; the address is in a Secret. If so, set `uses` to"
 _UNUSED_STORES = "whether it uses {}: its settings do not say so, but some are in a Secret. If so, add that to `uses`"
 _ELSEWHERE = (
     "the Service {1} in the namespace {0}, which its settings name. To test it, copy its entry from "
@@ -49,6 +49,7 @@ def with_uses(
         store_by_identifier.update(dict.fromkeys(_store_identifiers(store), store.name))
     covers = {component.name: component.covers for component in components}
     references_of = cache(referenced_names)
+    mentioned: set[str] = set()  # the stores that some website uses, or is guessed to use
 
     def follow_references(servers: Sequence[DeclaredWorkload]) -> tuple[set[str], list[DeclaredWorkload]]:
         """Return the stores that these workloads refer to, directly or not, and the workloads on the way to them."""
@@ -78,18 +79,22 @@ def with_uses(
         guessed, unread = _guess_stores(callers, stores, used)
         if unread:
             notes.append(_UNREAD_ADDRESS.format(", ".join(unread)))
-        uses = sorted({*used, *guessed})
-        has_external = any("external" in store.entry for store in stores if store.name in uses)
-        comment = _EXTERNAL_USES_COMMENT if has_external else _USES_COMMENT
+        guesses = {}
         if guessed:
-            comment = _GUESSED_USES_COMMENT.format(" and ".join(guessed), " and ".join(guessed.values()))
-        entry = {**site.entry, "uses": uses} if uses else site.entry
-        return replace(site, entry=entry, comments={**site.comments, "uses": comment}, unseen=[*site.unseen, *notes])
+            # Not in `uses`: a run cannot tell an unused store from one whose crash the website survives.
+            note = _GUESSED_STORES.format(" and ".join(guessed), " and ".join(guessed.values()))
+            with_guessed = sorted({*used, *guessed})
+            guesses["uses"] = (with_guessed, f"check {note}:")
+            notes.append(f"{note} [{', '.join(with_guessed)}]")
+            mentioned.update(guessed)
+        mentioned.update(used)
+        has_external = any("external" in store.entry for store in stores if store.name in used)
+        comments = {**site.comments, "uses": _EXTERNAL_USES_COMMENT if has_external else _USES_COMMENT}
+        entry = {**site.entry, "uses": sorted(used)} if used else site.entry
+        return replace(site, entry=entry, comments=comments, guesses=guesses, unseen=[*site.unseen, *notes])
 
     components = [add_uses(component) if component.section == "web" else component for component in components]
-    unused = [store.name for store in stores]
-    for component in components:
-        unused = [name for name in unused if name not in component.entry.get("uses", ())]
+    unused = [store.name for store in stores if store.name not in mentioned]
 
     def add_unused(site: DiscoveredComponent) -> DiscoveredComponent:
         """Return the website with a note on the stores that no website names, if a Secret may hide its use of them."""

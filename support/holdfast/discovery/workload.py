@@ -61,6 +61,8 @@ class DiscoveredComponent:
     changes: Mapping[Rule, Callable[[Finding], Sequence[Change]]] = field(default_factory=dict, compare=False)
     data: StoreData | None = field(default=None, compare=False)
     proxies: Sequence[DeclaredWorkload] = ()  # a store's poolers and proxies, which get entries under `workloads`
+    # Entry key -> a value that is drafted commented out because it is a guess, and the comment above it.
+    guesses: Mapping[str, tuple[Any, str]] = field(default_factory=dict)
 
     @property
     def findings(self) -> list[Finding]:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 
+from holdfast.profiles import load_profile
 from support.tests.discovery.arrangements import secret
 from support.tests.discovery.controllers import manifests
 from support.tests.discovery.test_shapes import POSTGRES, REDIS, WEB, served, variables
@@ -20,11 +21,19 @@ def database(name="db"):
 
 
 @pytest.mark.parametrize("variable", ["SHOP_POSTGRESQL__HOST", "PGHOST", "DATABASE_URL", "SQL_CONNECTION_STRING"])
-def test_the_only_store_of_a_kind_is_a_marked_guess(tmp_path, variable):
+def test_the_only_store_of_a_kind_is_drafted_commented_out(tmp_path, variable):
     documents = [*website(variable, REDIS_HOST="cache"), *database(), *served("StatefulSet", "cache", REDIS)]
     found = DiscoveryRun(documents, tmp_path)
-    assert found.profile.site.uses == ["cache", "db"]
-    assert f"a guess for db, by the name of {variable}" in found.discovery.profile()
+    assert found.profile.site.uses == ["cache"]
+    assert "    # uses: [cache, db]\n" in found.discovery.profile()
+    assert f"whether it uses db, as the name of {variable} suggests" in found.output
+
+
+def test_a_guessed_store_is_crashed_only_once_its_line_is_enabled(tmp_path):
+    found = DiscoveryRun([*website("DATABASE_URL"), *database()], tmp_path)
+    assert "WB-111" not in found.would_run
+    (tmp_path / "enabled.yaml").write_text(found.discovery.profile().replace("# uses:", "uses:"))
+    assert load_profile(str(tmp_path / "enabled.yaml")).site.uses == ["db"]
 
 
 def test_one_of_two_databases_is_not_guessed(tmp_path):
