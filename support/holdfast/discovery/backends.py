@@ -11,8 +11,9 @@ from holdfast.discovery.hints import hint, pattern
 from holdfast.discovery.namespace import Namespace
 from holdfast.discovery.upstreams import service_at
 from holdfast.discovery.uses import referenced_names
+from holdfast.discovery.virtual_hosts import Location
 from holdfast.discovery.web_ports import page_ports, service_port
-from holdfast.discovery.web_proxies import Location, locations_in
+from holdfast.discovery.web_proxies import locations_in
 from holdfast.discovery.workload import DeclaredWorkload, program_of
 from holdfast.kube import Json
 from holdfast.kube.routes import has_path_prefix
@@ -20,7 +21,9 @@ from holdfast.kube.routes import has_path_prefix
 _UPSTREAM = re.compile(r"(?:(\w+)://)?([^:/]*?)(?::(\d+))?(?:[/$].*)?")  # scheme, host and port
 _SAME_POD = re.compile(r"(\w+://)?(localhost|127\.0\.0\.1|\[::1\]|unix[:/]|:\d)")
 _LOCAL_UPSTREAM = re.compile(r"(?i)(_pass|server|proxy|upstreams?)\b.*((localhost|127\.0\.0\.1):\d|unix:)")
+_INCLUDE = re.compile(r"(?im)(^|[{;])[ \t]*(include(optional)?|import)[ \t]+(?!\S*mime\.types)\S")
 _MAX_PROXIES = 3  # in a row
+_ADD_APPLICATION = "add the application behind it to the end of this website's `workloads`"
 
 
 @dataclass(frozen=True, slots=True)
@@ -52,10 +55,10 @@ class Chain:
 
     path: str
     hops: Sequence[Sequence[Backend]]  # several backends in one hop share the requests
-    is_exact: bool = False  # whether paths below `path` may go elsewhere
+    is_exact: bool = False  # True if the chain applies only to `path` itself, and to no path below it
     replacement: str = ""  # what the last hop receives in place of `path`, if that is rewritten
     doubt: str = ""  # why the chain may be wrong or incomplete
-    called: Sequence[Backend] = ()  # what the hops' settings name, without showing for which paths
+    referenced_backends: Sequence[Backend] = ()  # named in the hops' settings; which paths reach them is not known
 
     @property
     def received_path(self) -> str:
@@ -77,13 +80,13 @@ class Chain:
 
 
 class Backends:
-    """The Services of a namespace that lead to these workloads."""
+    """Finds the workloads behind the Services of a namespace, and behind its proxies."""
 
-    def __init__(self, namespace: Namespace, programs: Sequence[DeclaredWorkload]) -> None:
+    def __init__(self, namespace: Namespace, workloads: Sequence[DeclaredWorkload]) -> None:
         self._namespace = namespace
         self._referenced_names = cache(referenced_names)
         self._by_service: dict[str, list[DeclaredWorkload]] = {}
-        for workload in programs:
+        for workload in workloads:
             for service in workload.active_services:
                 self._by_service.setdefault(service["metadata"]["name"], []).append(workload)
 
@@ -94,12 +97,12 @@ class Backends:
         service = self._namespace.index("services").by_name[service_name]
         chosen = service_port(service, port)
         workloads = [workload for workload in self._by_service[service_name] if workload.receives(chosen)]
-        # The first one's port and probes go into the profile, so it should be one that declares the port.
+        # The first workload's port and probes go into the profile, so prefer one that declares the port.
         workloads.sort(key=lambda workload: not workload.container_with_port(workload.target(chosen)))
         return Backend(service, chosen, workloads) if workloads else None
 
     def serving_pages(self) -> list[Backend]:
-        """Return each Service's first HTTP port, those with the most workloads first and headless ones last."""
+        """Return a backend for each HTTP Service. Those with the most workloads come first, and headless ones last."""
         names = [service["metadata"]["name"] for service in self._namespace.all("services")]
         return sorted(
             filter(None, map(self._serving_pages, names)),
@@ -113,41 +116,49 @@ class Backends:
         return None
 
     def follow(self, chain: Chain, host: str) -> Iterator[Chain]:
-        """Yield the chain continued through any proxies, and one for each path below it that they send elsewhere."""
+        """Extend a chain through any proxies to the application. `host` is the Host header, or "" if it is unknown.
+
+        The first result is for the chain's own path. If a proxy sends a path below it to another backend, such as
+        /api, that gives a further result.
+        """
         if len(chain.hops) > _MAX_PROXIES:
             yield chain
             return
-        backend = chain.hops[-1][0]
-        locations = _locations(backend, host)
-        if not any(location.upstreams for location in locations):
-            yield from self._follow_settings(chain, host)
-            return
+        locations = _locations(chain.hops[-1][0], host)
         matching = [location for location in locations if _matches(location, chain.received_path)]
         # `location = /` usually redirects to a page that the prefix serves.
-        own = max(matching, key=lambda location: (len(location.path), bool(location.upstreams)), default=Location("/"))
-        called = list(chain.called)
+        best_match = max(
+            matching, key=lambda location: (len(location.path), bool(location.upstreams)), default=Location("/")
+        )
+        if not any(location.upstreams for location in locations):
+            yield from self._infer_from_settings(_with_doubt(chain, best_match, locations))
+            return
+        referenced = list(chain.referenced_backends)
         for location in locations:
             if not location.path:
-                called.extend(filter(None, map(self._at_address, location.upstreams)))
-        yield from self._forward(replace(chain, is_exact=chain.is_exact or own.is_exact, called=called), own, host)
+                referenced.extend(filter(None, map(self._at_address, location.upstreams)))
+        same_path = replace(chain, is_exact=chain.is_exact or best_match.is_exact, referenced_backends=referenced)
+        yield from self._forward(_with_doubt(same_path, best_match, locations), best_match)
         for location in locations:
             path = chain.public_path_of(location.path) if location.path else ""
-            if path and location.upstreams and location is not own:
+            if path and location.upstreams and location.path != best_match.path:
                 below = replace(chain, path=path, replacement=location.path, is_exact=location.is_exact)
-                yield from (found for found in self._forward(below, location, host) if found.hops != chain.hops)
+                extended = self._forward(_with_doubt(below, location, locations), location)
+                yield from (found for found in extended if found.hops != chain.hops)
 
-    def _forward(self, chain: Chain, location: Location, host: str) -> Iterator[Chain]:
-        """Yield the chains through a location of the last hop's configuration."""
+    def _forward(self, chain: Chain, location: Location) -> Iterator[Chain]:
+        """Extend a chain to the backends to which its last hop forwards this location."""
         upstreams = [upstream for upstream in location.upstreams if not _SAME_POD.match(upstream)]
         backends = [backend for upstream in upstreams if (backend := self._at_address(upstream))]
-        if onward := [backend for backend in backends if not _passes(chain, backend)]:
+        if onward := [backend for backend in backends if not _already_visits(chain, backend)]:
             received = _swap_prefix(chain.received_path, location.path, location.replacement or location.path)
-            yield from self.follow(replace(chain, hops=[*chain.hops, onward], replacement=received), host)
+            # The proxy may have changed the Host header.
+            yield from self.follow(replace(chain, hops=[*chain.hops, onward], replacement=received), host="")
         elif upstreams and not backends:
             proxy = chain.hops[-1][0].workloads[0].name
             address = upstreams[0].rpartition("://")[2].rpartition("@")[2].partition("/")[0]
-            doubt = f"{proxy} forwards this page to {address}, where no application was found, so only it is tested"
-            yield replace(chain, doubt=doubt)
+            problem = f"{proxy} forwards this page to {address}, where no application was found"
+            yield replace(chain, doubt=f"{problem}, so faults hit only {proxy}")
         else:
             yield chain
 
@@ -157,31 +168,36 @@ class Backends:
             return None
         return self.at(service["metadata"]["name"], int(match[3] or (443 if match[1] == "https" else 80)))
 
-    def _follow_settings(self, chain: Chain, host: str) -> Iterator[Chain]:
-        """Yield the chains of a last hop without readable forwarding rules, by the Services that its settings name."""
+    def _infer_from_settings(self, chain: Chain) -> Iterator[Chain]:
+        """Extend a chain whose last hop has no readable forwarding rules, using the Services that its settings name.
+
+        A known proxy that names exactly one Service is assumed to forward to it. Otherwise the chain ends here, and
+        the Services become its `referenced_backends`.
+        """
         backend = chain.hops[-1][0]
         workload, program = backend.workloads[0], _program(backend)
-        called: dict[DeclaredWorkload, Backend] = {}
+        referenced: dict[DeclaredWorkload, Backend] = {}
         for other in filter(None, map(self._serving_pages, sorted(self._referenced_names(workload)))):
-            if not _passes(chain, other) and not pattern("web.telemetry").search(_program(other)):
-                called.setdefault(other.workloads[0], other)
+            if not _already_visits(chain, other) and not pattern("web.telemetry").search(_program(other)):
+                referenced.setdefault(other.workloads[0], other)
         # A proxy that is a sidecar forwards to its own pod.
         is_proxy = pattern("web.proxies").search(program) and not application_container(workload, backend.container)
-        if is_proxy and len(called) == 1:
+        if is_proxy and len(referenced) == 1:
             doubt = f"{workload.name} seems to be a proxy for the only HTTP Service that its settings name"
-            yield from self.follow(replace(chain, hops=[*chain.hops, list(called.values())], doubt=doubt), host)
-        elif is_proxy and not called:
-            doubt = f"{workload.name} seems to be a proxy, but its backend was not found: add that as the last one"
+            yield from self.follow(replace(chain, hops=[*chain.hops, list(referenced.values())], doubt=doubt), host="")
+        elif is_proxy and not referenced:
+            doubt = f"{workload.name} seems to be a proxy, but its backend was not found: {_ADD_APPLICATION}"
             yield replace(chain, doubt=doubt)
         else:
-            yield replace(chain, called=[*chain.called, *called.values()])
+            yield replace(chain, referenced_backends=[*chain.referenced_backends, *referenced.values()])
 
     def may_be_proxy(self, backend: Backend) -> bool:
-        """Return whether the backend is a web server whose configuration cannot be read."""
+        """Return whether the backend is a web server whose configuration is not in a ConfigMap, or includes files."""
         workload = backend.workloads[0]
         if not pattern("web.servers").search(_program(backend)) or application_container(workload, backend.container):
             return False
-        return not workload.sources(backend.container).each_file()
+        files = workload.sources(backend.container).each_file()
+        return not files or any(map(_INCLUDE.search, files))
 
 
 def application_container(workload: DeclaredWorkload, container: Json) -> Json | None:
@@ -213,6 +229,21 @@ def _locations(backend: Backend, host: str) -> list[Location]:
     return locations_in(list(dict.fromkeys(files)), variables, host, backend.target)
 
 
+def _with_doubt(chain: Chain, chosen: Location, locations: Sequence[Location]) -> Chain:
+    """Return the chain, with a doubt if its last hop may not forward its path as the `chosen` location says."""
+    for location in locations:
+        if location.path != chosen.path:
+            continue
+        doubt = location.doubt
+        if location.upstreams and set(location.upstreams) != set(chosen.upstreams):
+            doubt = doubt or "has several rules for this page, with different backends"
+        if doubt:
+            proxy = chain.hops[-1][0].workloads[0].name
+            remedy = "check that this website's `workloads` end with the application that serves the page"
+            return replace(chain, doubt=f"the configuration of {proxy} {doubt}: {remedy}")
+    return chain
+
+
 def _swap_prefix(path: str, old: str, new: str) -> str:
     return new.rstrip("/") + path.removeprefix(old.rstrip("/")) or "/"
 
@@ -223,6 +254,6 @@ def _matches(location: Location, path: str) -> bool:
     return path == location.path if location.is_exact else has_path_prefix(path, location.path)
 
 
-def _passes(chain: Chain, backend: Backend) -> bool:
-    """Return whether the chain already has the backend's first workload."""
-    return any(backend.workloads[0] in passed.workloads for hop in chain.hops for passed in hop)
+def _already_visits(chain: Chain, backend: Backend) -> bool:
+    """Return whether the backend's first workload is already a hop of the chain."""
+    return any(backend.workloads[0] in visited.workloads for hop in chain.hops for visited in hop)

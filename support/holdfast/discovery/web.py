@@ -20,9 +20,15 @@ _URL_COMMENT = "add `contains` with some text from the page; otherwise an error 
 _PAGE_COMMENT = "only this path is routed here; if it is not a page, use a page below it, or set `status`"
 _PROBE_COMMENT = "the page of its probe; a page that customers use tests more"
 _BYPASS_NOTE = "requests from inside the cluster {}; set `from_outside` in the profile to test the public route too"
-_CALLED_DOUBT = "the settings also name {}: if this page is forwarded to one, add it last; list the others in `uses`"
+_REFERENCED_DOUBT = (
+    "the settings also name {}: add the one that serves this page, if any, to the end of this website's `workloads`, "
+    "and the others to its `uses`"
+)
 _PAGE_NOTE = "whether {} responds with status 200. If it does not, set `page` or `status`"
-_SERVER_DOUBT = "the configuration of {} was not found: if it forwards this page to {}, add that as the last workload"
+_SERVER_DOUBT = (
+    "the configuration of {0} was not found, or includes other files: if {0} forwards this page to {1}, add that "
+    "workload to the end of this website's `workloads`"
+)
 
 
 @dataclass(frozen=True, slots=True)
@@ -45,9 +51,9 @@ class _Site:
         return self.routed_path if self.chain.path == "/" else self.chain.path
 
 
-def websites(namespace: Namespace, programs: Sequence[DeclaredWorkload]) -> Iterator[DiscoveredComponent]:
+def websites(namespace: Namespace, workloads: Sequence[DeclaredWorkload]) -> Iterator[DiscoveredComponent]:
     """Yield the websites that these workloads serve, followed by their workloads and any gRPC servers."""
-    backends = Backends(namespace, programs)
+    backends = Backends(namespace, workloads)
     public = [*_routed_sites(namespace, backends), *_load_balancer_sites(namespace, backends)]
     sites = _one_site_per_application(namespace, backends, public) or _internal_sites(namespace, backends)
     described: dict[str, DiscoveredComponent] = {}
@@ -63,13 +69,13 @@ def websites(namespace: Namespace, programs: Sequence[DeclaredWorkload]) -> Iter
         names: list[str] = []
         for hop in site.chain.hops:
             names += _describe_hop(hop, described)
-        called: list[str] = []
-        for backend in site.chain.called:
+        referenced: list[str] = []
+        for backend in site.chain.referenced_backends:
             if served.isdisjoint(backend.workloads):
-                called += _describe_hop([backend], described, "which the website calls")
+                referenced += _describe_hop([backend], described, "which the website calls")
         doubt = site.chain.doubt
-        if called:
-            doubt = _CALLED_DOUBT.format(", ".join(called))
+        if referenced:
+            doubt = "; ".join(filter(None, [doubt, _REFERENCED_DOUBT.format(", ".join(referenced))]))
         elif unserved and not doubt and backends.may_be_proxy(last):
             candidates = dict.fromkeys(backend.workloads[0].name for backend in unserved)
             doubt = _SERVER_DOUBT.format(names[-1], " or ".join(candidates))
@@ -78,7 +84,7 @@ def websites(namespace: Namespace, programs: Sequence[DeclaredWorkload]) -> Iter
     covered: set[str] = set()
     for component in described.values():
         covered.update(component.covers[0].names)
-    yield from filter(None, (describe_grpc_server(workload) for workload in programs if workload.name not in covered))
+    yield from filter(None, (describe_grpc_server(workload) for workload in workloads if workload.name not in covered))
 
 
 def unresolved_route_notes(namespace: Namespace, components: Sequence[DiscoveredComponent]) -> list[str]:
@@ -110,8 +116,10 @@ def _describe_hop(hop: Sequence[Backend], described: dict[str, DiscoveredCompone
         names.append(name)
         if name not in described:
             members = {workload.name for workload in group.parts}
-            own = [backend for backend in hop if any(workload.name in members for workload in backend.workloads)]
-            server = describe_server(group, own)
+            group_backends = [
+                backend for backend in hop if any(workload.name in members for workload in backend.workloads)
+            ]
+            server = describe_server(group, group_backends)
             what = f"{server.what}, {role}; no shipped scenario tests it yet" if role else server.what
             described[name] = replace(server, name=name, what=what, risks=() if role else server.risks)
     return names
