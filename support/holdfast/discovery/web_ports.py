@@ -1,4 +1,4 @@
-"""Tells from names, numbers and probes what a workload serves on the ports of its Services."""
+"""Infers what a workload serves on each Service port (pages, gRPC or WebSockets) from names, numbers and probes."""
 
 from __future__ import annotations
 
@@ -23,11 +23,11 @@ def page_ports(workload: DeclaredWorkload, service: Json) -> list[Json]:
     """Return the ports of a Service on which the workload appears to serve web pages."""
     ports = list(filter(workload.receives, service["spec"].get("ports", [])))
     pages = [port for port in ports if _serves_pages(workload, port)]
-    # A workload with volumes and another protocol is a store, whose HTTP port is for administrators.
-    others = [
+    # A stateful workload that also serves a protocol other than HTTP is a store. Its HTTP port is for administrators.
+    other_protocols = [
         port for port in ports if port not in pages and not pattern("web.no_pages").search(_port_names(workload, port))
     ]
-    return [] if workload.is_stateful and others else pages
+    return [] if workload.is_stateful and other_protocols else pages
 
 
 def is_grpc(workload: DeclaredWorkload, port: Json) -> bool:
@@ -36,7 +36,7 @@ def is_grpc(workload: DeclaredWorkload, port: Json) -> bool:
 
 
 def is_websocket(workload: DeclaredWorkload, port: Json) -> bool:
-    """Return whether a Service port seems to serve only WebSockets: names say so, and it has no HTTP probe."""
+    """Return whether a Service port is named for WebSockets, or its workload is, and there is no HTTP probe."""
     names = f"{workload.name} {_port_names(workload, port)}"
     return bool(pattern("web.websockets").search(names)) and not http_probe(workload, workload.target(port))[0]
 
@@ -44,7 +44,7 @@ def is_websocket(workload: DeclaredWorkload, port: Json) -> bool:
 def http_probe(workload: DeclaredWorkload, port: int) -> tuple[str, int]:
     """Return the path and port of a plain HTTP probe of the container that has this port, or ("", 0).
 
-    A probe on that same port is preferred.
+    If the container has several probes, prefer one that requests `port`.
     """
     container = workload.container_with_port(port) or workload.containers[0]
     probes = [container.get(kind, {}).get("httpGet") for kind in ("readinessProbe", "livenessProbe")]

@@ -19,7 +19,7 @@ def describe_server(workload: DeclaredWorkload, backends: Sequence[Backend]) -> 
     port = workload.target(backends[0].port)
     container = workload.container_with_port(port) or workload.containers[0]
     services = list({backend.name: backend.service for backend in backends}.values())
-    scaling, comments, autoscaler_findings = _describe_autoscaler(workload)
+    scaling_keys, comments, autoscaler_findings = _describe_autoscaler(workload)
     entry = workload.entry(container)
     if application := application_container(workload, container):
         entry["container"] = application["name"]
@@ -31,9 +31,9 @@ def describe_server(workload: DeclaredWorkload, backends: Sequence[Backend]) -> 
         entry["health"] = health_path
     if health_port not in (0, port):
         entry["health_port"] = health_port
-    if scaling:
+    if scaling_keys:
         entry.pop("replicas", None)
-        entry.update(scaling)
+        entry.update(scaling_keys)
     findings = [*rules.check_application(workload, container), *autoscaler_findings]
     for service in services:
         findings.extend(rules.detect_strangers(workload, service))
@@ -42,8 +42,8 @@ def describe_server(workload: DeclaredWorkload, backends: Sequence[Backend]) -> 
         for other in workload.others:
             if not other.container_with_port(other.target(backends[0].port)):
                 undetermined.append(
-                    f"whether {other.name} listens on port {port}. The Service {backends[0].name} sends it requests, "
-                    "but it declares no such port"
+                    f"whether {other.name} listens on port {port}. The Service {backends[0].name} sends requests "
+                    f"there, but {other.name} does not declare that port"
                 )
     if undetermined:
         comments = {**comments, workload.kind.lower(): f"check {undetermined[0]}"}
@@ -74,14 +74,14 @@ def describe_grpc_server(workload: DeclaredWorkload) -> DiscoveredComponent | No
 
 
 def describe_store_proxy(workload: DeclaredWorkload, store: str) -> DiscoveredComponent:
-    """Build the profile entry of a pooler or proxy in front of a store. Its findings are reported for that store."""
+    """Build the profile entry of a store's pooler or proxy. The store's own entry has the findings about it."""
     entry = workload.entry(workload.containers[0])
-    scaling, comments, _ = _describe_autoscaler(workload)
-    if scaling:
+    scaling_keys, comments, _ = _describe_autoscaler(workload)
+    if scaling_keys:
         entry.pop("replicas", None)
     summary = f"{_summary(workload)}, in front of {store}"
     return DiscoveredComponent(
-        "workloads", workload.name, summary, entry | scaling, comments=comments, covers=[workload]
+        "workloads", workload.name, summary, entry | scaling_keys, comments=comments, covers=[workload]
     )
 
 

@@ -1,7 +1,7 @@
 """Gets the current token of a context that uses the auth provider `oidc`.
 
-kubectl does the renewal. An identity provider may accept each refresh token only once, so whoever uses it must save
-its successor in the kubeconfig, under kubectl's lock.
+holdfast runs kubectl to renew an expired token. An identity provider may accept each refresh token only once, so the
+new refresh token must be saved in the kubeconfig. kubectl does that, and locks the file while it writes.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ _RENEWAL_MARGIN_S = 10.0  # kubectl renews a token no earlier than this before i
 def current_token(kube_context: KubeContext, within: float) -> str:
     """Return the ID token from the kubeconfig, after letting kubectl renew it if it is missing or about to expire.
 
-    If that fails, the old token is returned, and the API server rejects it.
+    If the renewal fails, return the old token, so that the API server reports the error.
     """
     token = _saved_token(kube_context)
     if kube_context.files and (not token or expiry_of(token) < time.time() + _RENEWAL_MARGIN_S):
@@ -37,7 +37,7 @@ def current_token(kube_context: KubeContext, within: float) -> str:
 
 
 def expiry_of(token: str) -> float:
-    """Return the Unix time at which a JSON Web Token expires, or infinity if it does not say."""
+    """Return the Unix time at which a JSON Web Token expires, or infinity if it has no readable expiry."""
     try:
         return float(json.loads(base64.urlsafe_b64decode(token.split(".")[1] + "=="))["exp"])
     except (IndexError, KeyError, TypeError, ValueError):

@@ -34,23 +34,23 @@ def proxy_for(kube_context: KubeContext) -> Proxy | None:
     if configured := kube_context.cluster.get(KUBECONFIG_KEY):
         return _parse_proxy(str(configured), KUBECONFIG_KEY)
     server = urlsplit(kube_context.cluster["server"])
-    variable = _variable_in_use(f"{server.scheme.upper()}_PROXY")
+    variable = _choose_variable_name(f"{server.scheme.upper()}_PROXY")
     if not os.environ.get(variable) or kube_context.is_on_this_host:
         return None
     port = str(server.port or _DEFAULT_PORTS.get(server.scheme))
-    exemptions = os.environ.get(_variable_in_use("NO_PROXY"), "").lower().split(",")
-    if any(_exempts(entry.strip(), server.hostname or "", port) for entry in exemptions):
+    exemptions = os.environ.get(_choose_variable_name("NO_PROXY"), "").lower().split(",")
+    if any(_matches_no_proxy_entry(entry.strip(), server.hostname or "", port) for entry in exemptions):
         return None
     return _parse_proxy(os.environ[variable], variable)
 
 
-def _variable_in_use(name: str) -> str:
-    """Return this upper-case name if that variable has a value, or else the lower-case name."""
+def _choose_variable_name(name: str) -> str:
+    """Return which spelling of an environment variable to read: the upper-case `name` if it is set, else lower case."""
     return name if os.environ.get(name) else name.lower()
 
 
 def _parse_proxy(text: str, source: str) -> Proxy:
-    """Split the login off a proxy's URL. Without a scheme, it is an HTTP proxy."""
+    """Parse a proxy's URL, and separate the login from it. The default scheme is http."""
     scheme, separator, rest = text.partition("://")
     if not separator:
         scheme, rest = "http", text
@@ -60,10 +60,11 @@ def _parse_proxy(text: str, source: str) -> Proxy:
     return Proxy(url, source, (unquote(user), unquote(password)) if login else None)
 
 
-def _exempts(entry: str, host: str, port: str) -> bool:
-    """Check a server against one entry of NO_PROXY: `*`, an IP network, or an address or domain with an optional port.
+def _matches_no_proxy_entry(entry: str, host: str, port: str) -> bool:
+    """Return whether a server matches one entry of NO_PROXY.
 
-    A domain covers its subdomains. With a leading `.` or `*.`, it covers only those.
+    An entry is `*`, an IP network, or an address or domain with an optional port. A domain matches itself and its
+    subdomains. With a leading `.` or `*.`, it matches only the subdomains.
     """
     if entry == "*":
         return True
@@ -77,6 +78,6 @@ def _exempts(entry: str, host: str, port: str) -> bool:
         if entry.startswith((".", "*.")):
             return host.endswith(entry.removeprefix("*"))
         return bool(entry) and f".{host}".endswith(f".{entry}")
-    with contextlib.suppress(ValueError):  # the entry is a name
+    with contextlib.suppress(ValueError):  # the entry is a domain, which no IP address matches
         return address in ipaddress.ip_network(entry, strict=False)
     return False

@@ -12,8 +12,9 @@ from holdfast.observer.placement import Placement, is_staying
 def uncordon_placement(cluster: Cluster, drained: str, image: str) -> Json:
     """Return the node affinity and the tolerations of the Job's pod. Raises `ApiError`.
 
-    Left to itself, the scheduler takes the emptiest node, which may be dead, about to be removed, or without the image.
-    The pod tolerates only the permanent taints of the chosen nodes, so it is replaced if its node fails.
+    Without an affinity, the scheduler prefers the node with the fewest pods. That node may have failed unnoticed, be
+    about to be removed, or lack the image. The pod tolerates only the permanent taints of the chosen nodes, so
+    Kubernetes replaces it if its node fails.
     """
     placement = Placement.from_cluster(cluster, ())
     observers = cluster.list("pods", NAMESPACE, f"{ROLE}=observer")
@@ -33,14 +34,14 @@ def uncordon_placement(cluster: Cluster, drained: str, image: str) -> Json:
             if toleration not in tolerations:
                 tolerations.append(toleration)
     names = [_name(node) for node in chosen] or [drained]
-    # A term takes one name.
+    # matchFields allows only one value, so use one term per node.
     terms = [{"matchFields": [{"key": "metadata.name", "operator": "In", "values": [name]}]} for name in names]
     affinity = {"nodeAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": {"nodeSelectorTerms": terms}}}
     return {"affinity": affinity, "tolerations": tolerations}
 
 
 def _is_healthy(node: Json) -> bool:
-    """Return whether a node is staying, and has no taint for a condition such as disk pressure."""
+    """Return whether a node is Ready, is not about to be removed, and has no taint such as disk pressure."""
     return is_staying(node) and not any(taint["key"].startswith(TRANSIENT_TAINT_PREFIX) for taint in _taints(node))
 
 
