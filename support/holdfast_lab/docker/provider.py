@@ -39,10 +39,11 @@ def _poll_nodes(query: Callable[[], T], expected: Matcher[Any], problem: str) ->
     """Repeat a query until all nodes respond and its result is as expected. Raises Refusal on timeout."""
     try:
         timeout = scale_timeout(LISTING_TIMEOUT_S)
-        return eventually(lambda _: query(), expected, timeout, problem, retrying=(CommandFailed,))
+        result: T = eventually(lambda _: query(), expected, timeout, problem, retrying=(CommandFailed,))
     except (Broken, Unknown) as error:
         remedy = "Check that Docker has free disk space, with `docker system df`, and run `holdfast up` again."
         raise Refusal(str(error), remedy, ExitCode.PLATFORM_FAILED) from error
+    return result
 
 
 @dataclass
