@@ -38,6 +38,7 @@ class Program:
     patch: Patch | None = None
     tags: str = ""  # comma-separated Go build tags, used to leave features out
     seldom_run: Sequence[str] = ()  # packages that are compiled without inlining
+    optimized: bool = True  # False saves a quarter of the compile time
     runs_in_container: bool = True  # and is therefore built for Linux, whatever the host runs
 
 
@@ -116,7 +117,8 @@ def compile_into(toolchain: go.Go, programs: Sequence[Program], target: Path, ar
     build_tags = ["providerless", *(program.tags for program in programs if program.tags)]
     link_flags = ["-s", "-w", *(program.link_flags for program in programs)]
     # Without DWARF, compiling takes a sixth less time.
-    flags = ["-trimpath", f"-p={go.COMPILERS}", "-gcflags=all=-dwarf=false", "-tags=" + ",".join(build_tags)]
+    compiler_flags = "-dwarf=false" if programs[0].optimized else "-dwarf=false -N -l"
+    flags = ["-trimpath", f"-p={go.COMPILERS}", f"-gcflags=all={compiler_flags}", "-tags=" + ",".join(build_tags)]
     for package in programs[0].seldom_run:
         flags.append(f"-gcflags={package}/...=-dwarf=false -l")  # -l turns inlining off
     flags.append("-ldflags=" + " ".join(link_flags))

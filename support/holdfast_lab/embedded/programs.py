@@ -51,7 +51,7 @@ CONTOUR = _program(
 )
 ALL = (KUBE, COREDNS, CONTOUR)
 # For a cluster in Docker, if the host lacks them.
-KIND = _program("kind", "sigs.k8s.io/kind", 40, runs_in_container=False)
+KIND = _program("kind", "sigs.k8s.io/kind", 30, optimized=False, runs_in_container=False)
 KUBECTL = _program(
     "kubectl",
     "k8s.io/kubernetes/cmd/kubectl",
