@@ -74,6 +74,7 @@ _KINDS: dict[str, ResourceKind] = {
     "xlistenersets": ResourceKind("gateway.networking.x-k8s.io/v1alpha1", "XListenerSet", "xlistenersets"),
     "ingressroutes": ResourceKind("traefik.io/v1alpha1", "IngressRoute", "ingressroutes"),
     "routes": ResourceKind("route.openshift.io/v1", "Route", "routes"),
+    "rollouts": ResourceKind("argoproj.io/v1alpha1", "Rollout", "rollouts"),
     "leases": ResourceKind("coordination.k8s.io/v1", "Lease", "leases"),
     "endpointslices": ResourceKind("discovery.k8s.io/v1", "EndpointSlice", "endpointslices"),
     "roles": ResourceKind("rbac.authorization.k8s.io/v1", "Role", "roles"),

@@ -28,7 +28,7 @@ from holdfast.runner.feature_targets import runs_for
 
 _TABLE = Path(__file__).with_name("rbac.yaml")
 BASE_GROUP, RESTORE_GROUP = "look", "restores"
-_ALWAYS_GRANTED = ("metrics", "causes", "forwarding", "tidying")  # required only if a scenario needs them
+_ALWAYS_GRANTED = ("metrics", "causes", "argo", "forwarding", "tidying")  # required only if a scenario needs them
 # A scenario's tag -> the additional permission group that it needs.
 _GROUP_BY_TAG = {
     "disruptive": "faults",
@@ -45,7 +45,7 @@ _GROUP_BY_TAG = {
 _WITH_FAULTS = ("crashes", "rollouts", "drains", "node_agent", "uninstall")
 # These change things cluster-wide, so they are printed and required only with `allow.namespaces`.
 CLUSTER_WIDE_GROUPS = ("fences", "clusters")
-_WITHOUT_OPT_IN = (BASE_GROUP, "metrics")  # the only groups for another namespace in which no fault is allowed
+_WITHOUT_OPT_IN = (BASE_GROUP, "metrics", "argo")  # the only groups for another namespace where no fault is allowed
 NODE_AGENT_PERMISSION = Permission("create", "pods", NAMESPACE, "exec")  # only the node agent needs it
 _MAX_LISTED = 6  # permissions named in one error; an account that lacks more has no role at all
 _WIDTH = 120  # columns of the printed manifest

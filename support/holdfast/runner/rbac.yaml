@@ -55,6 +55,10 @@ causes:  # optional. Without it, an IngressClass without a controller cannot be 
   web:
     list: [httproutes, ingressroutes, routes]
 
+argo:  # optional. Without it, a change cannot be watched if the profile names a Rollout of Argo Rollouts
+  system:
+    list: [rollouts]
+
 forwarding:  # optional: reaches the observer where the API server cannot connect to pod ports
   own:
     get create: [pods/portforward]

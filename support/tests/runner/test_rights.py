@@ -99,7 +99,17 @@ def test_a_database_profile_needs_no_website_or_quota_permissions() -> None:
 
 
 def test_the_printed_permissions_follow_from_the_promises() -> None:
-    never_demanded = ("crashes", "causes", "forwarding", "rollouts", "drains", "node_agent", "tidying", "uninstall")
+    never_demanded = (
+        "crashes",
+        "causes",
+        "forwarding",
+        "rollouts",
+        "drains",
+        "node_agent",
+        "tidying",
+        "uninstall",
+        "argo",
+    )
     of_the_shop = [use for use in rbac.permission_groups() if use not in ("clusters", *never_demanded)]
     assert rbac.groups_for_profile(PROFILE) == of_the_shop
     models = load_profile("bud-stack")

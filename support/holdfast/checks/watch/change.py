@@ -62,16 +62,16 @@ class ChangeResult:
     unsettled: Explanation | None = None
     rotated_credentials: Sequence[str] = ()  # each `<secret>/<key>` of holdfast's own that has a new value
     cluster_changed: bool = True  # whether anything changed in the cluster
-    failed_jobs: Sequence[str] = ()  # a sentence for each
+    failures: Sequence[str] = ()  # a sentence for each Job that has failed, and each Rollout that was aborted
     partly_replaced: Sequence[str] = ()  # a sentence for each operator that may not have finished
 
     @property
-    def job_failure(self) -> Explanation | None:
-        """The failure of the change's Jobs, or None if none has failed."""
-        if not self.failed_jobs:
+    def failure(self) -> Explanation | None:
+        """Why the change has failed, or None if it has not."""
+        if not self.failures:
             return None
-        headline = f"The change is incomplete: {'; '.join(self.failed_jobs)}."
-        return Explanation(headline, remedies=["Read the Job's log, and fix or roll back the release."])
+        headline = f"The change is incomplete: {'; '.join(self.failures)}."
+        return Explanation(headline, remedies=["Read the logs of its pods, and fix or roll back the release."])
 
 
 @dataclass(frozen=True, slots=True)
@@ -148,7 +148,7 @@ def measure_change(world: World, change: WatchedChange, settle_timeout_s: float)
         unsettled,
         rotated,
         cluster_changed=not log.no_change_notes(),
-        failed_jobs=settlement.failed_jobs,
+        failures=settlement.failures,
         partly_replaced=settlement.partly_replaced,
     )
     world.things.put(result)
@@ -201,8 +201,8 @@ def assert_deployment_complete(world: World, limit: float) -> None:
     result = world.things.find(ChangeResult)
     if result is None or world.things.find(rollout.Release) is not None:
         rollout.assert_rollout_complete(world, limit)
-    elif result.job_failure:
-        raise Broken(result.job_failure)
+    elif result.failure:
+        raise Broken(result.failure)
     elif result.seconds > limit:
         headline = f"The deployment was still under way after {result.seconds:.0f} s. The limit is {limit:g} s."
         raise Broken(Explanation(headline, observations=result.unsettled.observations if result.unsettled else ()))

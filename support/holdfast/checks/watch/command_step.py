@@ -75,7 +75,7 @@ def run_command(world: World, name: str, scenario_id: str, show: Show) -> None:
     if change.was_signalled:
         interrupts.raise_keyboard_interrupt(signal.SIGINT, None)
     injector(world).has_injected = True  # so that later steps have something to judge
-    if doubt := result.job_failure or result.unsettled or _find_pause_in_traffic(world):
+    if doubt := result.failure or result.unsettled or _find_pause_in_traffic(world):
         world.contradiction = doubt  # the Then steps can still fail, but the scenario cannot pass
 
 

@@ -170,10 +170,10 @@ def assert_latency(world: World, limit: float) -> None:
 
 
 def require_settled(world: World) -> None:
-    """Raise Broken if a Job of the change has failed, and Unknown if the measurement ended before it had settled."""
+    """Raise Broken if the change has failed, and Unknown if the measurement ended before it had settled."""
     result = world.things.get(ChangeResult)
-    if result.job_failure:
-        raise Broken(result.job_failure)
+    if result.failure:
+        raise Broken(result.failure)
     if result.unsettled:
         raise Unknown(result.unsettled)
 

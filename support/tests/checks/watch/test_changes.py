@@ -245,7 +245,7 @@ def test_a_job_that_was_created_from_a_cron_job_is_awaited_and_its_failure_named
     assert not recording.after(9, job(**by_hand)).is_settled
     settlement = recording.after(9, job(ended="Failed", **by_hand))
     assert settlement.is_settled
-    assert settlement.failed_jobs == ("Job migrate failed (BackoffLimitExceeded)",)
+    assert settlement.failures == ("Job migrate failed (BackoffLimitExceeded)",)
 
 
 def job_event(name="migrate", uid="migrate", reason="BackoffLimitExceeded"):
@@ -264,18 +264,18 @@ def test_the_events_show_that_a_job_failed_before_it_was_deleted(reason, failed)
     recording.after(2, gone=["migrate"])
     settlement = recording.after(9, job_event(reason=reason))
     assert settlement.is_settled
-    assert settlement.failed_jobs == failed * ("Job migrate failed (BackoffLimitExceeded)",)
+    assert settlement.failures == failed * ("Job migrate failed (BackoffLimitExceeded)",)
 
 
 @pytest.mark.parametrize(("name", "failed"), [("migrate", 1), ("backup-29985998", 0)])
 def test_a_job_that_no_poll_has_seen_counts_unless_a_schedule_started_it(name, failed):
-    assert len(Recording().after(9, job_event(name)).failed_jobs) == failed
+    assert len(Recording().after(9, job_event(name)).failures) == failed
 
 
 def test_the_failure_of_a_hook_in_an_earlier_release_does_not_count():
     recording = Recording(job_event(uid="earlier"))
     recording.after(2, job())
-    assert recording.after(9, gone=["migrate"]).failed_jobs == ()
+    assert recording.after(9, gone=["migrate"]).failures == ()
 
 
 @pytest.mark.parametrize(("phase", "failed"), [("Succeeded", 0), ("Failed", 1)])
@@ -291,8 +291,8 @@ def test_a_pod_that_runs_once_without_an_owner_counts_as_a_job(phase, failed):
     assert recording.after(9, migration("Running")).pending == ("Job migrate: it is still running",)
     settlement = recording.after(9, migration(phase))
     assert settlement.is_settled
-    assert settlement.failed_jobs == failed * ("Job migrate failed (its pod ended with an error)",)
-    assert Recording(migration("Running")).after(9, migration(phase)).failed_jobs == ()  # it began before the command
+    assert settlement.failures == failed * ("Job migrate failed (its pod ended with an error)",)
+    assert Recording(migration("Running")).after(9, migration(phase)).failures == ()  # it began before the command
 
 
 @pytest.mark.parametrize(

@@ -116,7 +116,7 @@ def test_a_command_that_leaves_only_rate_limited_requests_cannot_pass(monkeypatc
 
 
 def test_a_scenario_whose_command_leaves_a_failed_job_cannot_pass(monkeypatch: pytest.MonkeyPatch) -> None:
-    result = ChangeResult(1, 0.0, failed_jobs=["Job migrate failed (BackoffLimitExceeded)"])
+    result = ChangeResult(1, 0.0, failures=["Job migrate failed (BackoffLimitExceeded)"])
     monkeypatch.setattr(command_step, "measure_change", lambda *_: result)
     world = world_with("true")
     deploy(world)

@@ -174,7 +174,7 @@ def test_an_inconclusive_read_back_is_not_shown_as_unchecked(tmp_path: Path, mon
     ("result", "settled", "end_seen"),
     [
         ({}, "kept", "kept"),
-        ({"failed_jobs": ["Job migrate failed (BackoffLimitExceeded)"]}, "broken", "kept"),
+        ({"failures": ["Job migrate failed (BackoffLimitExceeded)"]}, "broken", "kept"),
         ({"cluster_changed": False}, "kept", "inconclusive"),
         ({"partly_replaced": ["Cluster pg: 1 of 3 pods replaced"]}, "kept", "inconclusive"),
     ],

@@ -15,6 +15,7 @@ class ChangeKind(Enum):
     WORKLOAD_CREATED = "workload", "created"
     WORKLOAD_UPDATED = "workload", "updated"
     WORKLOAD_SCALED = "workload", "scaled"
+    WORKLOAD_ABORTED = "workload", "aborted"
     WORKLOAD_DELETED = "workload", "deleted"
     IMAGE_CHANGED = "image", "changed"
     JOB_STARTED = "Job", "started"
@@ -84,6 +85,8 @@ def workload_changes(owner: Owner, old: WorkloadState | None, new: WorkloadState
         yield from image_changes(owner, old.images, new.images)
         if old.desired != new.desired:
             yield Change(ChangeKind.WORKLOAD_SCALED, target, f"{old.desired} → {new.desired}")
+        if new.progress.failure and not old.progress.failure:
+            yield Change(ChangeKind.WORKLOAD_ABORTED, target, new.progress.failure)
     elif new:
         yield Change(ChangeKind.WORKLOAD_CREATED, target)
     elif old:

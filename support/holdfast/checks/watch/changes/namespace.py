@@ -57,8 +57,8 @@ class _Tracked:
 
     @property
     def operator(self) -> Owner | None:
-        """The custom resource whose controller manages these pods, such as a Canary or a Rollout."""
-        if self.owner.kind not in _BUILT_IN:
+        """The custom resource whose controller manages these pods, such as a Canary, if holdfast cannot read it."""
+        if self.owner.kind not in _BUILT_IN and not self.last_known:
             return self.owner
         return self.last_known.controller if self.last_known and self.owner.kind != "Job" else None
 
@@ -66,6 +66,17 @@ class _Tracked:
     def old_pods(self) -> list[PodState]:
         """The pods from before the command that are still meant to serve."""
         return [pod for uid, pod in self.pods.items() if uid in self.pods_before and pod.should_be_ready]
+
+    @property
+    def abort_reason(self) -> str:
+        """Why a Rollout has given up its release, unless it had before, or the abort itself is the watched change."""
+        if self.owner.kind == "Job" or not self.workload:
+            return ""
+        progress = self.workload.progress
+        is_old = self.workload_before is not None and self.workload_before.progress.failure == progress.failure
+        if is_old or (progress.is_called_off and not self.was_edited):
+            return ""
+        return progress.failure
 
     def why_operator_is_unfinished(self) -> str:
         """Return which pods an operator evidently has yet to replace, or an empty string."""
@@ -110,7 +121,7 @@ class _Tracked:
         cause = f" (pod {blocked[0].name} {blocked[0].why_not_started})" if blocked else ""
         if workload and workload.progress.remaining:
             # A rollout that began before the command counts only if it has moved since.
-            has_moved = before is None or (before.desired, before.updated) != (workload.desired, workload.updated)
+            has_moved = before is None or _position(before) != _position(workload)
             was_stuck = before is not None and before.progress.is_stuck
             if self.was_edited or (has_moved and not was_stuck):
                 return Unfinished(self.owner, workload.progress.remaining + cause, workload.progress.is_stuck)
@@ -202,12 +213,16 @@ class NamespaceTracker:
         before = template.workload_before
         if not (template.was_edited and template.workload and before) or before.desired or template.owner.kind == "Job":
             return None
-        for tracked in self._tracked.values():
-            # Flagger names its copy after the template. A Rollout with a `workloadRef` may have any name.
-            is_copy = tracked.owner.name == f"{template.owner.name}-primary" or tracked.owner.kind == "Rollout"
-            if is_copy and tracked.operator and any(_runs_images(pod, before) for pod in tracked.old_pods):
-                return Unfinished(template.owner, f"{tracked.operator} has not released its new version yet")
+        copy = self._tracked.get(Owner(template.owner.kind, f"{template.owner.name}-primary"))
+        if copy and copy.operator and any(_runs_images(pod, before) for pod in copy.old_pods):
+            return Unfinished(template.owner, f"{copy.operator} has not released its new version yet")
         return None
+
+    def aborted(self, edited_until: float) -> Iterator[tuple[Owner, str]]:
+        """Yield each related Rollout that has given up its release, with the reason."""
+        for owner, tracked in self._tracked.items():
+            if tracked.abort_reason and self.is_related(owner, edited_until):
+                yield owner, tracked.abort_reason
 
     def partly_replaced(self, edited_until: float) -> Iterator[Unfinished]:
         """Yield the related operators that have replaced some of their pods, and may yet replace the others."""
@@ -240,6 +255,10 @@ class NamespaceTracker:
         for owner, tracked in list(self._tracked.items()):
             if not tracked.workload and not tracked.pods and now - tracked.last_active_at > _FORGET_AFTER_S:
                 del self._tracked[owner]
+
+
+def _position(workload: WorkloadState) -> tuple[int, int, str]:
+    return workload.desired, workload.updated, workload.progress.remaining
 
 
 def _runs_images(pod: PodState, workload: WorkloadState) -> bool:

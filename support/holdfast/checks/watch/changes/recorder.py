@@ -13,8 +13,10 @@ from dataclasses import dataclass
 from functools import partial
 from math import inf
 
+from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.ownership import MANAGED
 from holdfast.base.waiting import SYSTEM_CLOCK, Clock
+from holdfast.checks.watch.changes.argo_rollouts import ROLLOUT, rollout_state
 from holdfast.checks.watch.changes.differences import ChangeKind, node_changes
 from holdfast.checks.watch.changes.log import NODES, UNRELATED, BlindSpot, ChangeLog, LoggedChange
 from holdfast.checks.watch.changes.namespace import NamespaceTracker
@@ -50,7 +52,7 @@ class Settlement:
     pending: tuple[str, ...] = ()  # a sentence for each reason why not
     is_stuck: bool = False  # whether all that is pending needs a person, so that waiting is useless
     is_blind: bool = False  # whether the latest poll of a namespace has failed
-    failed_jobs: tuple[str, ...] = ()
+    failures: tuple[str, ...] = ()  # a sentence for each Job that has failed, and each Rollout that was aborted
     partly_replaced: tuple[str, ...] = ()  # a sentence for each operator that has replaced only some of its pods
     quiet_s: float = QUIET_S  # how long nothing had to change
 
@@ -99,7 +101,7 @@ class ChangeRecorder:
         ]
         self._sources = [*self._namespace_sources, _Source("the nodes", self._poll_nodes, _NODE_INTERVAL_S, now)]
         self._nodes: dict[str, NodeState] | None = None  # by uid
-        self._may_list_daemon_sets = dict.fromkeys(owners, True)
+        self._unlistable: set[tuple[str, str]] = set()  # kinds, each with a namespace
         self._failed_jobs: deque[str] = deque(maxlen=_MAX_FAILED_JOBS)
         self._failed_before: dict[str, set[str]] = {}  # the uids of Jobs, by namespace
         self._edited_until = inf
@@ -107,8 +109,18 @@ class ChangeRecorder:
         self._stopped = threading.Event()
 
     def read_baseline(self) -> None:
-        """Read the state before the command. If that fails, nothing counts as having been broken before."""
+        """Read the state before the command. If that fails, nothing counts as having been broken before.
+
+        Raise Refusal if a Rollout of the profile cannot be read, because an aborted release would then pass.
+        """
         self.poll_due_sources()
+        for namespace, owners in self._owners.items():
+            if ("rollouts", namespace) in self._unlistable and any(owner.kind == ROLLOUT for owner in owners):
+                raise Refusal(
+                    f"This account may not list rollouts.argoproj.io in {namespace}, so it cannot follow a release.",
+                    "Ask an administrator to apply the roles that `holdfast rights` prints.",
+                    ExitCode.MISSING_RIGHT,
+                )
         for tracker in self._trackers.values():
             tracker.remember_as_baseline()
 
@@ -134,10 +146,10 @@ class ChangeRecorder:
         """
         with self._lock:
             self._edited_until = since + quiet_s
-            failed_jobs = tuple(self._failed_jobs)
+            failures = list(self._failed_jobs)
             if unread := [source for source in self._namespace_sources if source.error]:
                 errors = tuple(f"holdfast cannot read {source.name}: {source.error}" for source in unread)
-                return Settlement(is_settled=False, pending=errors, is_blind=True, failed_jobs=failed_jobs)
+                return Settlement(is_settled=False, pending=errors, is_blind=True, failures=tuple(failures))
 
             pending = []
             partly_replaced = []
@@ -148,6 +160,8 @@ class ChangeRecorder:
                 for unfinished in tracker.unfinished(self._edited_until):
                     pending.append(f"{self._name_of(unfinished.owner, namespace)}: {unfinished.reason}")
                     is_moving = is_moving or not unfinished.is_stuck
+                for owner, reason in tracker.aborted(self._edited_until):
+                    failures.append(f"{self._name_of(owner, namespace)} was aborted ({reason})")
                 if NODES not in self.log.groups:  # a drain or a lost node explains why only some pods were replaced
                     for replaced in tracker.partly_replaced(self._edited_until):
                         partly_replaced.append(f"{self._name_of(replaced.owner, namespace)}: {replaced.reason}")
@@ -163,7 +177,7 @@ class ChangeRecorder:
             not pending,
             tuple(pending),
             is_stuck,
-            failed_jobs=failed_jobs,
+            failures=tuple(failures),
             partly_replaced=tuple(partly_replaced),
             quiet_s=quiet_s,
         )
@@ -230,10 +244,13 @@ class ChangeRecorder:
             Owner("Job", job["metadata"]["name"]): workload_state("Job", job)
             for job in [*self._newly_failed_jobs(namespace, warnings), *one_off_pods_as_jobs(pod_bodies)]
         }
+        bodies = {}
         for kind in ("Job", "Deployment", "StatefulSet", "DaemonSet"):
-            bodies = self._daemon_sets(namespace) if kind == "DaemonSet" else self._list(f"{kind.lower()}s", namespace)
-            for body in bodies:
-                workloads[Owner(kind, body["metadata"]["name"])] = workload_state(kind, body)
+            listed = self._daemon_sets(namespace) if kind == "DaemonSet" else self._list(f"{kind.lower()}s", namespace)
+            bodies |= {Owner(kind, body["metadata"]["name"]): body for body in listed}
+        workloads |= {owner: workload_state(owner.kind, body) for owner, body in bodies.items()}
+        for rollout in self._list_if_allowed("rollouts", namespace) or []:
+            workloads[Owner(ROLLOUT, rollout["metadata"]["name"])] = rollout_state(rollout, bodies)
 
         tracker = self._trackers[namespace]
         with self._lock:
@@ -272,19 +289,28 @@ class ChangeRecorder:
 
     def _daemon_sets(self, namespace: str) -> list[Json]:
         """Return a namespace's DaemonSets. With holdfast's own roles, only those in the profile can be read."""
-        if self._may_list_daemon_sets[namespace]:
-            try:
-                return self._list("daemonsets", namespace)
-            except Forbidden:
-                if self._trackers[namespace].polled_at > -inf:  # an API server that is starting denies everything
-                    raise
-                self._may_list_daemon_sets[namespace] = False
+        if (listed := self._list_if_allowed("daemonsets", namespace)) is not None:
+            return listed
         bodies = []
         for owner in self._owners[namespace]:
             if owner.kind == "DaemonSet":
                 with suppress(NotFound):
                     bodies.append(self._cluster.get("daemonsets", owner.name, namespace))
         return bodies
+
+    def _list_if_allowed(self, kind: str, namespace: str) -> list[Json] | None:
+        """Return the objects of a kind, or None if the account has been denied the list from the first poll on."""
+        if (kind, namespace) in self._unlistable:
+            return None
+        try:
+            return self._list(kind, namespace)
+        except NotFound:  # the cluster has no such custom resource
+            return []
+        except Forbidden:
+            if self._trackers[namespace].polled_at > -inf:  # an API server that is starting denies everything
+                raise
+            self._unlistable.add((kind, namespace))
+            return None
 
     def _list(self, kind: str, namespace: str | None) -> list[Json]:
         """Return the objects of a kind, except for holdfast's own."""

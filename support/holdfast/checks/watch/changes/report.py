@@ -13,6 +13,7 @@ from holdfast.report.timeline.model import ChangeLane, FaultTimeline, TimelineEv
 _ATTACHMENT = "What changed"
 _MAX_EVENTS = 5  # changes with a label in the drawing, and a line in its caption
 _STOPS = {
+    ChangeKind.WORKLOAD_ABORTED,
     ChangeKind.WORKLOAD_DELETED,
     ChangeKind.JOB_COMPLETED,
     ChangeKind.JOB_FAILED,
@@ -29,6 +30,7 @@ _STOPS = {
 # The most telling come first.
 _HIGHLIGHTS = (
     ChangeKind.IMAGE_CHANGED,
+    ChangeKind.WORKLOAD_ABORTED,
     ChangeKind.JOB_FAILED,
     ChangeKind.JOB_STARTED,
     ChangeKind.NODE_NOT_READY,

@@ -21,7 +21,7 @@ from holdfast.kube.workloads import (
 )
 
 _EVENT_DELAY_S = 2  # its timestamp is in whole seconds, and the kubelet sends it in the background
-_JOB_SCHEDULERS = ("CronJob", "ScaledJob")
+_JOB_SCHEDULERS = ("CronJob", "ScaledJob", "AnalysisRun")  # an analysis may tolerate failures; its Rollout decides
 _REVISION_LABELS = ("controller-revision-hash", "rollouts-pod-template-hash")
 _STARTED_BY_HAND = "cronjob.kubernetes.io/instantiate"  # set by `kubectl create job --from=cronjob/...`
 
@@ -65,12 +65,16 @@ class Progress:
 
     remaining: str = ""  # what the controller still has to do; empty if it is done
     is_stuck: bool = False
-    failure: str = ""  # why a Job has failed
+    failure: str = ""  # why a Job has failed, or a Rollout was aborted
+    is_called_off: bool = False  # whether somebody has asked for the abort
+
+
+NOT_OBSERVED = Progress("its controller has not seen the change yet")
 
 
 @dataclass(frozen=True, slots=True)
 class WorkloadState:
-    """One Deployment, StatefulSet, DaemonSet or Job at one moment."""
+    """One Deployment, StatefulSet, DaemonSet, Rollout or Job at one moment."""
 
     uid: str
     spec_hash: int  # without the replica count, which an autoscaler changes at any time
@@ -159,7 +163,7 @@ def _rollout_progress(body: Json, desired: int, updated: int) -> Progress:
     """Return which pods a workload's controller still has to replace or remove."""
     spec, status = body["spec"], body.get("status", {})
     if status.get("observedGeneration", 0) < body["metadata"].get("generation", 0):
-        return Progress("its controller has not seen the change yet")
+        return NOT_OBSERVED
 
     strategy = spec.get("updateStrategy", {})
     partition = strategy.get("rollingUpdate", {}).get("partition", 0)
