@@ -6,16 +6,14 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import Any, Literal
 
-from holdfast.base.errors import Skipped
 from holdfast.faults.intents import ByPatch
 from holdfast.faults.janitor_agent.restoring import value_at
 from holdfast.kube import ApiError, Json
-from holdfast.kube.admission import denial_message, not_admitted, skip_if_denied
+from holdfast.kube.admission import KYVERNO_API, NotAdmitted, denial_message, not_admitted, skip_if_denied
 from holdfast.kube.client import Cluster
 
 FlatFields = dict[tuple[str, ...], Any]  # the values of a nested structure, by path
 _REVERTING_ACCOUNTS = "this account and the ServiceAccount holdfast/janitor"
-_KYVERNO_API = "kyverno.io/v1"
 _NO_ANSWER = (0, 429, 500, 502, 503, 504)  # statuses with which admission control has decided nothing
 
 
@@ -65,7 +63,7 @@ class SpecChange:
     ) -> None:
         """Try the change and its revert as dry runs. Raise NotAdmitted if admission control would deny either.
 
-        A policy that is newer than the object may deny the object's original state. Under Kyverno, raise Skipped
+        A policy that is newer than the object may deny the object's original state. Under Kyverno, also raise it
         if that cannot be ruled out.
         """
         description = f"this change of {self.name}, or its revert"
@@ -110,8 +108,8 @@ class SpecChange:
         return ""
 
     def _skip_under_kyverno(self, dry: Cluster, why_unproved: str) -> None:
-        if dry.serves(_KYVERNO_API):
-            raise Skipped(
+        if dry.serves(KYVERNO_API):
+            raise NotAdmitted(
                 f"holdfast cannot prove that Kyverno would let it revert a change of {self.name}: {why_unproved}"
             )
 

@@ -10,6 +10,7 @@ from holdfast.base.errors import Skipped
 from holdfast.kube.errors import ApiError
 from holdfast.kube.kinds import Json
 
+KYVERNO_API = "kyverno.io/v1"
 # A policy chooses its own status code, and a controller's event has none: only the message identifies a denial.
 _POLICY_DENIAL = re.compile(
     r"admission webhook .* denied the request|ValidatingAdmissionPolicy .* denied request|violates PodSecurity"
@@ -23,7 +24,7 @@ _MAX_MESSAGE_LENGTH = 1200  # characters
 
 
 class NotAdmitted(Skipped):
-    """Admission control denied an object or a change. The message quotes the denial and gives the remedy."""
+    """Admission control denies an object or a change, or may deny it. The message has the reason and the remedy."""
 
 
 def denial_message(error: ApiError | str, *, sizes: bool = True) -> str:

@@ -27,6 +27,7 @@ from holdfast.observer.workload import OwnWorkload
 from holdfast.profiles import Profile
 from holdfast.profiles.observer import ObserverSection
 from holdfast.runner.in_cluster import job as in_cluster
+from holdfast.scenario.guards.replacements import require_admitted_replacements
 
 _RUN_ID = "check"
 _DEFINITE_STATUSES = range(401, 500)  # HTTP statuses that show that the request was evaluated
@@ -145,6 +146,14 @@ class DryRuns:
         """Dry-run the deletion of a pod. Raise Skipped if it is denied."""
         if self._may("delete", "pods", self._namespace):
             self._dry_run_change(f"the deletion of {pod}", lambda: self._dry.delete("pods", pod, self._namespace))
+
+    def replacement(self, pod: str) -> None:
+        """Dry-run the creation of a pod like this one. Raise Skipped if it is denied."""
+
+        def dry_run() -> None:
+            require_admitted_replacements(self._live, self._namespace, [self._live.get("pods", pod, self._namespace)])
+
+        self._run_once(dry_run, "replacement", self._namespace, pod)
 
     def eviction(self, pod: str) -> None:
         """Dry-run the eviction of a pod. Raise Skipped if it is denied."""

@@ -102,6 +102,10 @@ crashes:  # printed with `faults`. Without it, only crashes that need an ephemer
     create: [pods/exec]
     patch: [pods/ephemeralcontainers]
 
+replacements:  # printed with `faults`. Without it, faults that remove a pod are skipped under Kyverno
+  system:
+    create: [pods]  # only as a dry run, to see whether admission control would admit a pod's replacement
+
 drains:  # printed with `faults`, as is the account of the Job that uncordons. Required for drains
   nodes:
     get patch: [nodes]

@@ -30,6 +30,7 @@ from holdfast.scenario.guards.pod_data.effects import (
     may_restart,
 )
 from holdfast.scenario.guards.pod_data.guard import erased_from_application, restart_erases_store
+from holdfast.scenario.guards.replacements import require_admitted_replacements
 from holdfast.scenario.judging.blame import suggested_fixes
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.store_abilities import GuardsEviction
@@ -153,6 +154,7 @@ def require_safe_fault(world: World, fault: Fault, hit: Sequence[Pod], consequen
     """Raise Refusal or Broken if this fault could lose the data of any store or application, or keep a store down.
 
     The fault need not be aimed at that store: a website's node may also run the store's primary.
+    Raise Skipped if a pod that it removes could not be replaced.
     """
     blast_radius = blast_radius_of(fault)
     profile = world.suite.profile
@@ -169,6 +171,18 @@ def require_safe_fault(world: World, fault: Fault, hit: Sequence[Pod], consequen
             raise _unsafe_action_error(f'This fault could erase the data of "{name}"', findings, remedy)
     if fault.kind not in GENTLE:
         _protect_stores(world, fault, pods, nodes, consequence)
+    if fault.kind in REPLACING:
+        _require_replaceable(world, pods, nodes)
+
+
+def _require_replaceable(world: World, hit: Collection[tuple[str, str]], nodes: Collection[str]) -> None:
+    """Raise Skipped unless admission control would admit new pods for those that are hit, or run on these nodes."""
+    cluster = world.installation.cluster
+    for namespace in world.suite.profile.fault_namespaces:
+        names = _names_in(namespace, hit)
+        pods = cluster.list("pods", namespace) if names or nodes else []
+        lost = [pod for pod in pods if pod["metadata"]["name"] in names or pod["spec"].get("nodeName") in nodes]
+        require_admitted_replacements(cluster, namespace, lost)
 
 
 def _reject_namesakes(targets: Sequence[tuple[str, str]], intended: Sequence[Pod]) -> None:

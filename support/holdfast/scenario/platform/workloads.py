@@ -103,7 +103,7 @@ class Workload:
     def scale_down_fault(self, pods: Sequence[Pod], seconds: float, left: int = 0) -> Fault:
         """Build the fault that scales down to `left` replicas, which removes `pods`, and up again after `seconds`."""
         if self.entry.owner or self.entry.daemonset or len(self.entry.names) > 1:
-            raise Unknown(f"{the(self.name)} is not a single Deployment or StatefulSet, so it cannot be scaled down")
+            raise Skipped(f"{the(self.name)} is not a single Deployment or StatefulSet, so it cannot be scaled down")
         resource = f"{self.entry.kind.lower()}s"
         pod_names = [pod.name for pod in pods]
         return ScaledDown(self.system.namespace, resource, self.entry.name, pod_names, seconds, left)

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 from pydantic import ValidationError
 
-from holdfast.base.errors import Broken, Skipped, Unknown
+from holdfast.base.errors import Broken, Skipped
 from holdfast.checks.autoscaler.autoscaler import requested_cores
 from holdfast.checks.workloads import rollout
 from holdfast.clusters.existing import ExistingProvider
@@ -210,7 +210,7 @@ def test_an_unknown_kind_is_not_released(tmp_path: Path, home: Home) -> None:
 
 @pytest.mark.parametrize("entry", [BOTH, "owner: Rollout/notes"])
 def test_only_a_single_known_workload_is_scaled_down(tmp_path: Path, home: Home, entry: str) -> None:
-    with raises_explained(Unknown, headline="cannot be scaled down"):
+    with pytest.raises(Skipped, match="cannot be scaled down"):
         served_by(tmp_path, home, entry).the(Workload, "server").scale_down_fault([], 10)
 
 
