@@ -10,6 +10,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from .bootstrap import DIGEST_VARIABLE, Bootstrap
+from .pod_loop import PodLoop
 
 _DNS_THREADS = 256  # concurrent DNS lookups: with DNS down each hangs for seconds, and 60 start per second
 _THREAD_STACK_BYTES = 1024 * 1024  # bytes per thread, enough for an import or a blocking client
@@ -35,4 +36,5 @@ async def main() -> None:
     os._exit(0)  # a normal exit would wait for hanging DNS lookups
 
 
-asyncio.run(main())
+with asyncio.Runner(loop_factory=PodLoop) as runner:
+    runner.run(main())

@@ -24,7 +24,8 @@ from .endpoint import ApiResponse, AuthenticatedServer, json_response, parse_jso
 if TYPE_CHECKING:
     from .runs import AgentRuns
 
-FILES = ("__init__.py", "__main__.py", "bootstrap.py", "endpoint.py", "incoming.py")  # all that it imports
+# All that the pod imports before it has the bundle.
+FILES = ("__init__.py", "__main__.py", "bootstrap.py", "endpoint.py", "incoming.py", "pod_loop.py")
 DIGEST_VARIABLE = "OBSERVER_BUNDLE"
 STORE_MODULES = "store-modules.txt"  # in the bundle: a line for each module to import
 NEEDS_BUNDLE, CANNOT_LOAD = 428, 424  # HTTP statuses; with either, the request was not executed
