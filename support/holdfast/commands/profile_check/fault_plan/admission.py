@@ -14,6 +14,7 @@ from holdfast.faults.processes import ContainerRef
 from holdfast.faults.sizes import ScaledDown
 from holdfast.kube import ApiError
 from holdfast.runner.dry_runs import DryRuns
+from holdfast.scenario.guards.pod_data.effects import REPLACING
 from holdfast.scenario.injection.hits import Hit
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import Pod
@@ -47,6 +48,8 @@ class Admission:
 
     def _check_api_request(self, dry_runs: DryRuns, hit: Hit, name: str, pod: Pod) -> None:
         """Dry-run the API request that injects the planned fault `hit`, such as a deletion or an eviction."""
+        if REPLACING.intersection(hit.means.kinds):
+            dry_runs.replacement(pod.name)
         if hit.means in (means.DELETE, means.KILL):
             dry_runs.deletion(pod.name)
         elif hit.means is means.EVICT:
