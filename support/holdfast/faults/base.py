@@ -16,13 +16,15 @@ from dataclasses import dataclass, field, replace
 from typing import Protocol, runtime_checkable
 
 from holdfast.base.errors import ExitCode, Refusal, unsafe_target
+from holdfast.base.explanation import Explanation
 from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.faults import intents
+from holdfast.faults.changes import REVERTING_ACCOUNTS
 from holdfast.faults.guards import BlastRadius, Guards
 from holdfast.faults.intents import ByItself, ByPatch, Intent, Remedy
 from holdfast.faults.proof import FaultFailed
 from holdfast.faults.stop import StopMonitor
-from holdfast.kube.admission import NotAdmitted, raise_only_denials, skip_if_denied
+from holdfast.kube.admission import NotAdmitted, denial_message, raise_only_denials, skip_if_denied
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import ApiError, NotFound
 from holdfast.kube.rbac import Permission
@@ -385,7 +387,17 @@ class FaultRunner:
 
     def _revert(self, fault: Fault, remedies: Sequence[Remedy]) -> None:
         """Revert the fault, and give the patched fields back to their original field managers."""
-        self._stop.revert(fault, self._cluster)
+        try:
+            self._stop.revert(fault, self._cluster)
+        except ApiError as error:
+            if message := denial_message(error):  # the policy may be newer than the dry run
+                headline = f"The cluster has denied the revert of {fault.target}, so that fault is still in effect."
+                remedy = (
+                    f"Have {REVERTING_ACCOUNTS} exempted from that policy. "
+                    "The janitor keeps trying, and `holdfast halt` reverts the fault at once."
+                )
+                raise FaultFailed(Explanation(headline, observations=[message], remedies=[remedy])) from error
+            raise
         # The fault of a team's step or plugin restores only the values, so restore the fields' owners here.
         for remedy in remedies:
             if isinstance(remedy, ByPatch):

@@ -13,7 +13,7 @@ from holdfast.kube.admission import KYVERNO_API, NotAdmitted, denial_message, no
 from holdfast.kube.client import Cluster
 
 FlatFields = dict[tuple[str, ...], Any]  # the values of a nested structure, by path
-_REVERTING_ACCOUNTS = "this account and the ServiceAccount holdfast/janitor"
+REVERTING_ACCOUNTS = "this account and the ServiceAccount holdfast/janitor"
 _NO_ANSWER = (0, 429, 500, 502, 503, 504)  # statuses with which admission control has decided nothing
 
 
@@ -68,7 +68,7 @@ class SpecChange:
         """
         description = f"this change of {self.name}, or its revert"
         new_spec = {self.spec_key: self.new_value}
-        with skip_if_denied(description, whom=_REVERTING_ACCOUNTS):
+        with skip_if_denied(description, whom=REVERTING_ACCOUNTS):
             response = dry.patch(
                 self.kind, self.name, {"spec": new_spec}, self.namespace, how=patch_type, subresource=subresource
             )
@@ -84,7 +84,7 @@ class SpecChange:
         if original_denial:
             changed_spec = new_spec if subresource else response["spec"]
             if original_denial != self._denial_on_create(dry, changed_spec):
-                raise not_admitted(description, original_denial, whom=_REVERTING_ACCOUNTS)
+                raise not_admitted(description, original_denial, whom=REVERTING_ACCOUNTS)
 
     def _denial_on_create(self, dry: Cluster, spec_overrides: Json) -> str:
         """Return the message with which admission control would deny creating this object, or "" if it would not.

@@ -17,6 +17,7 @@ from holdfast.faults.guards import Guards
 from holdfast.faults.janitor_agent.api import HttpApi
 from holdfast.faults.node_agent.job import ArmedJob, agent_pod_settings
 from holdfast.faults.pods import PodsDeleted
+from holdfast.faults.proof import FaultFailed
 from holdfast.kube import ApiError, Cluster
 from holdfast.kube.admission import NotAdmitted, denial_message
 from holdfast.observer import agents
@@ -124,6 +125,19 @@ def test_a_plugins_fault_that_is_denied_is_a_skip_and_leaves_no_record():
     with pytest.raises(DeniedMidway, match="team is missing"):
         runner(cluster).inject(Denied("shop"))
     assert cluster.list("configmaps", "holdfast") == []
+
+
+def test_a_denied_revert_is_named_and_left_to_the_janitor():
+    class Irreversible(Sweep):
+        def revert(self, cluster):
+            raise DENIED
+
+    cluster = shop()
+    faults = runner(cluster)
+    with pytest.raises(FaultFailed, match=r"denied the revert.*still in effect") as failed:
+        faults.end(faults.inject(Irreversible("shop")))
+    assert "team is missing" in failed.value.explanation.observations[0]
+    assert len(cluster.list("configmaps", "holdfast")) == 1
 
 
 def test_requests_go_to_the_jobs_own_container_and_not_its_sidecar():
