@@ -22,7 +22,7 @@ from holdfast.findings import rules
 from holdfast.findings.finding import as_findings
 from holdfast.observer import install, rollout
 from holdfast.observer.observer import Observer
-from holdfast.profiles import Profile
+from holdfast.profiles import Profile, load_profile
 from support.tests.checks.web.test_any_website import SPACE, Home
 from support.tests.checks.web.test_pages import pages
 from support.tests.fakes.certificates import running_http_server
@@ -186,3 +186,18 @@ def test_nothing_is_installed_without_a_cluster(workspace: mock.Mock, capsys: py
     assert cli.main(["--kubeconfig", "missing", "profile", "check", "own.yaml"]) == ExitCode.NO_PLATFORM
     assert "not compared with a cluster" in capsys.readouterr().out
     assert not workspace.called
+
+
+@pytest.mark.parametrize(("promises", "user"), [(["jewelry-shop"], "jewelry_readonly"), (["postgres"], None)])
+def test_a_database_is_read_with_the_account_that_its_scenarios_use(
+    observer: Observer, monkeypatch: pytest.MonkeyPatch, promises: list[str], user: str | None
+) -> None:
+    readers = []
+
+    def find_store(system: Any, _: str) -> Any:
+        readers.append((system.subject, getattr(system.reader_account, "user", None)))
+        return mock.Mock(try_out=lambda: ["it is not reached"])
+
+    monkeypatch.setattr(connection_tests, "find_any_store", find_store)
+    trial(fitting(load_profile("jewelry-shop").model_copy(update={"promises": promises, "web": {}})), observer)
+    assert ("database", user) in readers

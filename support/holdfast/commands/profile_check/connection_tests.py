@@ -35,9 +35,11 @@ from holdfast.observer.observer import Observer, ObserverError, RespError
 from holdfast.profiles import Profile, sentences
 from holdfast.profiles.actions import placeholders
 from holdfast.profiles.live import complete_from_cluster
+from holdfast.profiles.model import Account
 from holdfast.profiles.website import Web
 from holdfast.report.redaction import redact
 from holdfast.runner.cluster_setup import resolve_pod_source
+from holdfast.runner.installations import installation_for
 from holdfast.scenario.guards.safety import MEMBER_QUERY_TIMEOUT_S
 from holdfast.scenario.guards.stop_conditions import StopConditions
 from holdfast.scenario.suite import FaultSession, Lazy, Suite
@@ -171,6 +173,17 @@ def reject_faults() -> FaultSession:
     raise Unknown("this command cannot inject faults")
 
 
+class _CheckedEntry(GenericSystem):
+    """One store or website of the profile, which is read with the same account as in a run."""
+
+    @property
+    def reader_account(self) -> Account | None:
+        """The read-only account of the profile's system, unless the store has scenarios of its own."""
+        if self.profile.kind_of(self.subject) in self.profile.promises:
+            return None
+        return installation_for(World(self.world.suite, "check", "")).reader_account
+
+
 def _test_entry(suite: Suite, deadline: Deadline, facts: _StoreFacts, name: str) -> tuple[Sequence[str], str] | None:
     """Connect to the store or website `name`, and return its problems and a summary, or None after the deadline.
 
@@ -179,7 +192,7 @@ def _test_entry(suite: Suite, deadline: Deadline, facts: _StoreFacts, name: str)
     if deadline.over:
         return None
     world = World(suite, "check", name)
-    system = world.installation = GenericSystem(world)
+    system = world.installation = _CheckedEntry(world)
     try:
         if name in suite.profile.web:
             return _test_website(system)
