@@ -392,11 +392,11 @@ class FaultRunner:
         except ApiError as error:
             if message := denial_message(error):  # the policy may be newer than the dry run
                 headline = f"The cluster has denied the revert of {fault.target}, so that fault is still in effect."
-                remedy = (
+                advice = (
                     f"Have {REVERTING_ACCOUNTS} exempted from that policy. "
                     "The janitor keeps trying, and `holdfast halt` reverts the fault at once."
                 )
-                raise FaultFailed(Explanation(headline, observations=[message], remedies=[remedy])) from error
+                raise FaultFailed(Explanation(headline, observations=[message], remedies=[advice])) from error
             raise
         # The fault of a team's step or plugin restores only the values, so restore the fields' owners here.
         for remedy in remedies:

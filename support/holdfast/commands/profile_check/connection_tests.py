@@ -176,12 +176,16 @@ def reject_faults() -> FaultSession:
 class _CheckedEntry(GenericSystem):
     """One store or website of the profile, which is read with the same account as in a run."""
 
+    def __init__(self, world: World) -> None:
+        super().__init__(world)
+        self._suite = world.suite
+
     @property
     def reader_account(self) -> Account | None:
         """The read-only account of the profile's system, unless the store has scenarios of its own."""
         if self.profile.kind_of(self.subject) in self.profile.promises:
             return None
-        return installation_for(World(self.world.suite, "check", "")).reader_account
+        return installation_for(World(self._suite, "check", "")).reader_account
 
 
 def _test_entry(suite: Suite, deadline: Deadline, facts: _StoreFacts, name: str) -> tuple[Sequence[str], str] | None:

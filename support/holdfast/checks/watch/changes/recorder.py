@@ -244,7 +244,7 @@ class ChangeRecorder:
             Owner("Job", job["metadata"]["name"]): workload_state("Job", job)
             for job in [*self._newly_failed_jobs(namespace, warnings), *one_off_pods_as_jobs(pod_bodies)]
         }
-        bodies = {}
+        bodies: dict[Owner, Json] = {}
         for kind in ("Job", "Deployment", "StatefulSet", "DaemonSet"):
             listed = self._daemon_sets(namespace) if kind == "DaemonSet" else self._list(f"{kind.lower()}s", namespace)
             bodies |= {Owner(kind, body["metadata"]["name"]): body for body in listed}
