@@ -26,7 +26,7 @@ def up(options: Namespace) -> int:
     if not system_name and not options.setups:
         system_name = default_example()
     setups = [setup for setup in _requested_setups(options) if setup.name in options.setups or not setup.only_by_name]
-    examples = systems.named(system_name) if system_name else []
+    examples = systems.named(system_name) if system_name and system_name != "none" else []
     requested = [*examples, *setups]
     platform, progress = local_platform(), ProgressReporter()
     if notice := other_cluster_warning(platform):

@@ -91,7 +91,7 @@ def doctor(_: argparse.Namespace) -> int:
     code, chosen = ExitCode.OK, choice.choose_and_export(print).platform
     others = [lab.installed().provider(name) for name in lab.installed().kubeconfigs() if name != chosen.name]
     for platform in (chosen, *others):
-        print(f"{platform.name}:")
+        print(f"{platform.name}:" if platform is chosen else f"{platform.name}, which is not selected:")
         for prerequisite in platform.doctor():
             if platform.name == chosen.name and not prerequisite.present:
                 code = code or prerequisite.exit_code

@@ -53,11 +53,11 @@ def daemon() -> Daemon:
         if "permission denied" in failed.output.lower():
             remedy = "Join the group `docker` with `sudo usermod -aG docker $USER`, and log in again."
             raise Refusal("You do not have permission to use Docker.", remedy, ExitCode.NO_PLATFORM) from failed
-        raise Refusal(
-            f"Docker does not respond: {failed}.",
-            "Start Docker Desktop, or the daemon with `sudo systemctl start docker`. Then run the same command again.",
-            ExitCode.NO_PLATFORM,
-        ) from failed
+        remedy = "Start Docker Desktop, or the daemon with `sudo systemctl start docker`."
+        if host := os.environ.get("DOCKER_HOST"):
+            remedy = f"Start Docker at {host}, or correct DOCKER_HOST."
+        cause = failed.output.strip().removesuffix(" Is the docker daemon running?").rstrip(".")
+        raise Refusal(f"Docker does not respond: {cause}.", remedy, ExitCode.NO_PLATFORM) from failed
     return Daemon(server["Version"], server["Arch"], memory / 2**30)
 
 

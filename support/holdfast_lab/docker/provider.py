@@ -104,6 +104,10 @@ class DockerProvider:
                 else:
                     self._create(nodes, settings, daemon)
                 recipes = building.result()
+            except Refusal as refusal:
+                if not building.done():
+                    self.steps.say(f"{refusal} Stopping once the running builds have finished.")
+                raise
             finally:
                 builder.cancel()
         self._finish_starting(has_new_images=bool(self._load_missing(recipes)))
@@ -259,6 +263,7 @@ class DockerProvider:
     def status(self) -> ClusterStatus:
         nodes = self.nodes()
         if not nodes:
+            client.daemon()  # `holdfast up` would be the wrong advice if Docker is stopped
             return ClusterStatus(self.name, running=False, summary="there is no cluster; `holdfast up` creates one")
         problems = [f"node {node.name} is off" for node in nodes if not node.powered]
         if len(problems) == len(nodes):

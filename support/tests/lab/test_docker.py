@@ -262,6 +262,13 @@ def test_the_docker_snap_gets_files_that_it_may_read(shell: Shell, monkeypatch: 
     assert compile_kubectl.call_args[0][0].name == "kubectl"
 
 
+def test_the_status_without_a_cluster_names_a_wrong_docker_host(shell: Shell, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("DOCKER_HOST", "unix:///nowhere")
+    shell.errors["docker version"] = CommandFailed(["docker"], 1, "Cannot connect. Is the docker daemon running?\n")
+    with pytest.raises(Refusal, match=r"Cannot connect\. Start Docker at unix:///nowhere, or correct DOCKER_HOST"):
+        DockerProvider(shell.maker).status()
+
+
 def test_a_node_image_that_cannot_be_pulled_names_the_variable(shell: Shell) -> None:
     output = 'ERROR: failed to create cluster: failed to pull image "kindest/node"\n' + "more\n" * 9
     shell.errors["create"] = CommandFailed(["kind"], 1, output)

@@ -175,6 +175,7 @@ def test_an_unknown_setup_is_rejected_with_the_valid_names(capsys: pytest.Captur
     ("words", "names"),
     [
         ("", "jewelry-shop"),
+        ("--system none", ""),
         ("--with patroni", "patroni"),
         ("--with patroni --with sentinel", "patroni sentinel"),
         ("--system hello-dd --with patroni", "hello-dd patroni"),
