@@ -37,6 +37,11 @@ def up(
     background.result()
 
 
+def start_cluster(nodes: int | None, platform: LabProvider, steps: ProgressReporter) -> None:
+    """Create or repair the cluster, and leave whatever is deployed there as it is. Raises Refusal on failure."""
+    platform.up(_cluster_size(nodes, platform), lambda: delivery.images([], steps))
+
+
 def _cluster_size(requested: int | None, platform: LabProvider) -> int:
     """Return the number of nodes to start. Raises Refusal if the existing cluster has another size than requested."""
     existing = len(platform.nodes())

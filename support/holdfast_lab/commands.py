@@ -33,7 +33,10 @@ def up(options: Namespace) -> int:
         progress.say(notice)
     with reservation.reserved_for(reservation.UP, progress.say):
         bring_up.build_optional_programs(options.add, platform, progress)
-        bring_up.up(lambda: requested, options.nodes, platform, progress)
+        if requested:
+            bring_up.up(lambda: requested, options.nodes, platform, progress)
+        else:
+            bring_up.start_cluster(options.nodes, platform, progress)
     if not notice and (notice := other_cluster_warning(platform)):
         progress.say(notice)
     for name in filter(build_error, optional.NAMES):  # the user requested it explicitly, so this is an error

@@ -113,7 +113,8 @@ def _add_cluster_commands(add: AddCommand) -> None:
     """Register the subcommands `up`, `down` and `load`."""
     up = add("up", "create or restart a local cluster, and deploy an example system to it", _lazy_command("up"))
     up.add_argument(
-        "--system", help=f"example system to deploy, `all` or `none` (default: {default_example()}, unless --with is given)"
+        "--system",
+        help=f"example system to deploy, `all` or `none` (default: {default_example()}, unless --with is given)",
     )
     up.add_argument(
         "--with",

@@ -9,6 +9,8 @@ from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.progress import ProgressReporter
 from holdfast_lab.provider import LabProvider
 
+_BYTES_PER_S = 20e6  # into three nodes, on two cores
+
 
 def load(file: Path, platform: LabProvider, steps: ProgressReporter) -> None:
     """Import an archive's images into every node. Raises Refusal, or CommandFailed with containerd's error."""
@@ -16,7 +18,7 @@ def load(file: Path, platform: LabProvider, steps: ProgressReporter) -> None:
     if not platform.kubeconfig.exists() or not _is_running(platform):
         remedy = "Start it with `holdfast up`. For a cluster of your own, use that cluster's tool."
         raise Refusal("holdfast's local cluster is not running.", remedy, ExitCode.NO_PLATFORM)
-    with steps.step(f"loading {file.name} into the nodes", usually_s=10):
+    with steps.step(f"loading {file.name} into the nodes", usually_s=file.stat().st_size / _BYTES_PER_S):
         platform.load(file)
 
 

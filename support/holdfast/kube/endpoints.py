@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from holdfast.kube import Cluster, Json, NotFound
 
+_HEADLESS_LABEL = "service.kubernetes.io/headless"  # DNS lists the pods of such a Service, whatever their ports
+
 
 def read_endpoints(cluster: Cluster, namespace: str, service: str) -> Json | None:
     """Return the Service's Endpoints object, or its EndpointSlices in the same form. Return None if it has neither.
@@ -21,6 +23,17 @@ def read_endpoints(cluster: Cluster, namespace: str, service: str) -> Json | Non
         family = cluster.get("services", service, namespace)["spec"]["ipFamilies"][0]
         slices = [body for body in slices if body["addressType"] == family]
     return {"metadata": {"name": service}, "subsets": [_as_subset(body) for body in slices]}
+
+
+def routed_slices(cluster: Cluster, namespace: str, service: str) -> list[Json]:
+    """Return the EndpointSlices of the pods that a Service sends requests to.
+
+    A selected pod that lacks the Service's named target port gets none, and is listed in a slice without ports. Such
+    slices are returned only if there is no other, so that a wrong target port can be reported.
+    """
+    slices = cluster.list("endpointslices", namespace, f"kubernetes.io/service-name={service}")
+    routed = [body for body in slices if body.get("ports") or _HEADLESS_LABEL in body["metadata"].get("labels", {})]
+    return routed or slices
 
 
 def _as_subset(endpoint_slice: Json) -> Json:

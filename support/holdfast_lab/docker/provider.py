@@ -145,6 +145,8 @@ class DockerProvider:
 
     def _repair(self, daemon: client.Daemon) -> None:
         """Start the nodes that are off, and revert the faults that a killed run has left."""
+        if stopped := [node.name for node in self.nodes() if not node.powered]:
+            self.steps.say(f"starting {', '.join(stopped)}")
         self.node_faults.revert_all()
         replace(NodeRecord.read(self.name), by_address=self.engine.names_by_address()).save(self.name)
         self._get_access(daemon)
@@ -185,7 +187,7 @@ class DockerProvider:
             errors = [line for line in failed.output.splitlines() if line.startswith(("ERROR", "FATA"))]
             cause = errors[0].strip() if errors else str(failed)  # pages of kubeadm's log may follow it
             if "pull" in cause:
-                remedy = f"Check that Docker can reach the registry, or name another image in {NODE_IMAGE_VARIABLE}."
+                remedy = f"Run that `docker pull` to see why, or name another image in {NODE_IMAGE_VARIABLE}."
             else:
                 remedy = "Check `holdfast doctor` and Docker's free disk space, then run the same command again."
             raise Refusal(f"{self.name} failed: {cause.rstrip('.')}.", remedy, ExitCode.PLATFORM_FAILED) from failed
@@ -222,13 +224,15 @@ class DockerProvider:
         """Remove the cluster. Raises Refusal if holdfast did not create it."""
         client.daemon()
         self._refuse_if_not_ours()
+        if not self.engine.names():
+            self.steps.say("there is no cluster")
         self._remove()
 
     def _remove(self) -> None:
         cancel_all_timers(self.name)
         if self.engine.names():
             programs.ensure_tool(self.cluster_tool, self.steps)
-            with self.steps.step("removing the cluster", usually_s=5):
+            with self.steps.step("removing the cluster", usually_s=15):
                 self._run_tool(*self.cluster_tool.delete)
         self.kubeconfig.unlink(missing_ok=True)
         if NodeRecord.read(self.name).container_ids:
@@ -271,7 +275,7 @@ class DockerProvider:
         if not problems:
             since = min(node.since for node in nodes)
             problems = readiness.not_ready(self.kubeconfig, [node.name for node in nodes], since)
-        summary = f"not ready: {', '.join(problems)}; `holdfast up` repairs it" if problems else "ready"
+        summary = f"not ready: {', '.join(problems)}; `holdfast up --system none` repairs it" if problems else "ready"
         return ClusterStatus(self.name, running=not problems, summary=summary, nodes=nodes)
 
     def doctor(self) -> list[HostPrerequisite]:

@@ -373,7 +373,7 @@ class EmbeddedProvider:
         else:
             missing = ["the Kubernetes binaries are missing from the cache"]
         if missing:
-            summary = f"not ready: {', '.join(missing)}; `holdfast up` repairs it"
+            summary = f"not ready: {', '.join(missing)}; `holdfast up --system none` repairs it"
         else:
             summary = f"ready ({self.route.name} route)"
         return ClusterStatus(self.name, running=not missing, summary=summary, nodes=nodes)

@@ -8,6 +8,7 @@ from dataclasses import dataclass, field, replace
 from holdfast.base.english import format_value
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.kube import Cluster, Json
+from holdfast.kube.endpoints import routed_slices
 from holdfast.kube.lookups import find
 from holdfast.kube.references import reference_to
 from holdfast.observer.observer import Observer
@@ -176,7 +177,7 @@ class ServiceReader:
 
     def _slices(self, service: str) -> list[Json]:
         """Return a Service's EndpointSlices of one address family, since a dual-stack Service lists each pod twice."""
-        slices = self._cluster.list("endpointslices", self._namespace, f"kubernetes.io/service-name={service}")
+        slices = routed_slices(self._cluster, self._namespace, service)
         if len({body.get("addressType") for body in slices}) < 2:
             return slices
         family = self._address_family_of_pods()

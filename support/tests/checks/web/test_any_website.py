@@ -206,6 +206,17 @@ def test_the_cause_of_an_outage_is_listed_first(world: World) -> None:
     assert problems[1].startswith("through the Service notes: ")
 
 
+def test_a_pod_without_the_named_target_port_is_not_behind_the_service(world: World, home: Home) -> None:
+    routed = home.objects["endpointslices", SPACE, "notes-x"]
+    worker = {"addresses": ["10.0.0.9"], "targetRef": {"name": "worker"}}
+    portless = routed | {"metadata": routed["metadata"] | {"name": "notes-y"}, "ports": None, "endpoints": [worker]}
+    home.objects["endpointslices", SPACE, "notes-y"] = portless
+    reader = world.installation.service_reader
+    assert "worker" not in reader.pods_behind("notes")
+    portless["ports"] = routed["ports"]
+    assert "worker" in reader.pods_behind("notes")
+
+
 def test_one_wrong_response_is_found_and_a_foreign_endpoint_is_named(world: World, home: Home) -> None:
     stranger = {"addresses": ["10.0.0.9"], "targetRef": {"name": "maintenance"}}
     home.objects["endpointslices", SPACE, "notes-x"]["endpoints"].append(stranger)

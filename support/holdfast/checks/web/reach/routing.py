@@ -8,6 +8,7 @@ from collections.abc import Collection, Sequence
 from dataclasses import dataclass, field
 
 from holdfast.kube import Json
+from holdfast.kube.endpoints import routed_slices
 from holdfast.kube.lookups import find, try_list
 from holdfast.kube.routes import Route, routes_for_host, routes_for_request, routes_in
 from holdfast.kube.workloads import ZONE
@@ -89,9 +90,8 @@ def _routes_to(system: Installation, services: Collection[str]) -> list[Route]:
 
 
 def _ready_endpoints(system: Installation, service: Json) -> list[Json]:
-    labels = f"kubernetes.io/service-name={service['metadata']['name']}"
     endpoints: list[Json] = []
-    for body in system.cluster.list("endpointslices", system.namespace, labels=labels):
+    for body in routed_slices(system.cluster, system.namespace, service["metadata"]["name"]):
         endpoints += body.get("endpoints") or []
     return [endpoint for endpoint in endpoints if endpoint.get("conditions", {}).get("ready") is not False]
 
