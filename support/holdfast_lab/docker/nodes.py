@@ -22,6 +22,7 @@ class NodeRecord:
     container_ids: Sequence[str]  # the proof that holdfast created them, because kind cannot label its containers
     by_address: Sequence[str] = ()  # the nodes' names, in the order of their IP addresses
     is_complete: bool = False  # False if the creation was interrupted
+    is_configured: bool = False
 
     @staticmethod
     def file(platform: str) -> Path:

@@ -100,9 +100,10 @@ class DockerProvider:
             building = pool.submit(build_images)
             try:
                 if self.engine.names() and NodeRecord.read(self.name).is_complete:
-                    self._repair(daemon)
+                    self._repair()
                 else:
-                    self._create(nodes, settings, daemon)
+                    self._create(nodes, settings)
+                self._set_up(daemon)
                 recipes = building.result()
             except Refusal as refusal:
                 if not building.done():
@@ -112,7 +113,7 @@ class DockerProvider:
                 builder.cancel()
         self._finish_starting(has_new_images=bool(self._load_missing(recipes)))
 
-    def _create(self, nodes: int, settings: ClusterSettings, daemon: client.Daemon) -> None:
+    def _create(self, nodes: int, settings: ClusterSettings) -> None:
         """Create the cluster. First remove any half-created one."""
         if self.engine.names():
             self.steps.say("the last `holdfast up` was interrupted; creating the cluster again")
@@ -126,38 +127,32 @@ class DockerProvider:
             except BaseException as error:
                 # Even after Ctrl-C, a later `up` or `down` must be able to delete the nodes. Unless they are not ours.
                 if "already exist" not in str(error):
-                    self._record_nodes()
+                    self._record_nodes(is_complete=False)
                 raise
-        created = self._record_nodes()
-        self._get_access(daemon)
-        names = self.engine.names()
-        with self.steps.step("waiting until all nodes are ready", usually_s=20):
-            readiness.wait_until_ready(self.kubeconfig, names, since=0.0, namespaces=["kube-system"])
-            addons.configure_new_cluster(self, names)
-        NodeRecord(created, self.engine.names_by_address(), is_complete=True).save(self.name)
+        self._record_nodes(is_complete=True)  # from now on it may hold a user's data, and is never recreated
 
-    def _record_nodes(self) -> list[str]:
-        """Save the ids of the cluster's containers as the proof that holdfast created them, and return them."""
-        container_ids = [node.id for node in self.engine.containers()]
-        if container_ids:
-            NodeRecord(container_ids).save(self.name)
-        return container_ids
+    def _record_nodes(self, *, is_complete: bool) -> None:
+        """Save the ids of the cluster's containers, as the proof that holdfast created them."""
+        if container_ids := [node.id for node in self.engine.containers()]:
+            NodeRecord(container_ids, is_complete=is_complete).save(self.name)
 
-    def _repair(self, daemon: client.Daemon) -> None:
+    def _repair(self) -> None:
         """Start the nodes that are off, and revert the faults that a killed run has left."""
         if stopped := [node.name for node in self.nodes() if not node.powered]:
             self.steps.say(f"starting {', '.join(stopped)}")
         self.node_faults.revert_all()
-        replace(NodeRecord.read(self.name), by_address=self.engine.names_by_address()).save(self.name)
-        self._get_access(daemon)
 
-    def _get_access(self, daemon: client.Daemon) -> None:
-        """Save the cluster's kubeconfig, and get kubectl, unless they are there."""
+    def _set_up(self, daemon: client.Daemon) -> None:
+        """Get a kubeconfig and kubectl, configure a new cluster, and record the nodes' current addresses."""
         if not self.kubeconfig.exists():
             credentials = self._run_tool(*self.cluster_tool.kubeconfig)
             self.kubeconfig.touch(mode=0o600)  # it holds admin credentials
             self.kubeconfig.write_text(credentials)
         programs.get_kubectl(self, self.cluster_tool.control_plane_node, daemon.architecture, self.steps)
+        record, names = NodeRecord.read(self.name), self.engine.names()
+        if not record.is_configured:  # polled, because k3s may not have created its DNS Deployment yet
+            _poll_nodes(lambda: addons.configure_new_cluster(self, names), anything(), "The cluster was not set up")
+        replace(record, by_address=self.engine.names_by_address(), is_configured=True).save(self.name)
 
     def _finish_starting(self, *, has_new_images: bool) -> None:
         """Install the add-ons, and wait until they and all nodes are ready. Raises Refusal on timeout."""

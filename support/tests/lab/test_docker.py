@@ -235,6 +235,16 @@ def test_an_interrupted_creation_is_repeated(shell: Shell) -> None:
     assert platform.status().running
 
 
+def test_a_cluster_that_was_created_is_never_recreated(shell: Shell) -> None:
+    platform, shell.errors["docker cp"] = DockerProvider(shell.maker), KeyboardInterrupt()
+    with pytest.raises(KeyboardInterrupt):
+        platform.up(3)
+    created, shell.errors = shell.ids, {}
+    platform.up(3)
+    assert shell.ids == created
+    assert any("deployment/coredns" in line for line in shell.asked), "its set-up is finished instead"
+
+
 def test_a_cluster_that_somebody_else_creates_meanwhile_is_not_adopted(shell: Shell) -> None:
     platform = DockerProvider(shell.maker)
     shell.errors["create"] = CommandFailed(["kind"], 1, "ERROR: node(s) already exist for a cluster with the name")
