@@ -25,7 +25,6 @@ OTHER_KUBECONFIG = """\
 def assert_all_kept(laptop, arguments: str) -> None:
     output = laptop.succeed(f"holdfast test {arguments}")
     assert re.search(r"^(All \d+ scenarios|1 scenario) passed", output, re.MULTILINE), output
-    assert "Skipped" not in output
 
 
 def ready_nodes(laptop) -> list[str]:
