@@ -110,7 +110,7 @@ def init(
     if may_write_profile:
         yield from _missing_clients(files[PROFILE_FILE])
     if wanted_platform() in ("", EXISTING):  # discovery has set it to the provider of the cluster that it read
-        yield "On your own cluster, the observer pulls its Python image from Docker Hub, unless you set `observer.image`."
+        yield "On your own cluster, the observer pulls its image from Docker Hub, unless you set `observer.image`."
     yield "Next: `holdfast profile check`, then `holdfast test --tags @smoke`."
     if _JOURNEY_FEATURE in files:
         yield f"To crash the database while the recorded journey runs, use `holdfast test {_JOURNEY_FEATURE}`."
