@@ -72,6 +72,9 @@ class LabHooks(RunHooks):
         program = next(map(bring_up.unavailable_program, systems.find_by_names([profile])), "")
         return f"{profile} {missing_program_reason(program)}" if program else ""
 
+    def nodes_run_on_this_host(self) -> bool:
+        return self.platform.runs_on_this_machine()
+
     def why_host_is_too_slow(self, cluster: Cluster, namespace: str, promises: Collection[str]) -> str:
         """Return a skip reason if this scenario of an example needs more CPU than the nodes' host has."""
         system = systems.find_by_namespace(namespace)

@@ -46,9 +46,9 @@ from holdfast.report.report import write_environment
 from holdfast.runner import on_request, order, rbac
 from holdfast.runner.agreed_limits import known_defects
 from holdfast.runner.cluster_setup import create_stop_watch, install_observer, open_fault_session, resolve_pod_source
-from holdfast.runner.cpu_steal import CpuTicks
 from holdfast.runner.empty_run_guard import NothingRunGuard
 from holdfast.runner.feature_targets import FeatureTarget, expand_for_targets, target_of_feature
+from holdfast.runner.host_cpu import CpuTicks
 from holdfast.runner.installations import installation_for, mask_known_credentials
 from holdfast.runner.needs import NeedsChecker, why_subject_is_protected
 from holdfast.runner.run_hooks import hooks_for
@@ -213,7 +213,7 @@ def begin_scenario(suite: Suite, tags: set[str], subject: str = "") -> World:
     name = f"{first_promise}w{suite.settings.worker}n{next(_SCENARIO_NUMBERS)}"
     world = World(suite, name, subject, changes_before=len(suite.cluster.mutations), tags=frozenset(tags))
     world.installation = installation_for(world)
-    if suite.platform.name == "embedded":  # its nodes run on this host
+    if hooks_for(suite.platform).nodes_run_on_this_host():
         world.things.put(CpuTicks.now())
     add_known_defects(known_defects(suite.profile, tags, datetime.now(UTC).date()))
     world.contradiction = flaky_pass_message(lambda: _configuration_snapshot(world))
@@ -461,7 +461,7 @@ def _diagnose_platform(world: World) -> None:
         attach_text("The platform could not be diagnosed", f"{type(error).__name__}: {error}")
         return
     if ticks_at_start := world.things.find(CpuTicks):
-        meanwhile = [*ticks_at_start.steal_since(), *meanwhile]
+        meanwhile = [*ticks_at_start.shortage_since(), *meanwhile]
     add_diagnosed_causes(causes, meanwhile)
     attach_text(
         "Diagnosis of the platform",

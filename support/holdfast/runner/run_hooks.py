@@ -67,6 +67,10 @@ class RunHooks:
         """Return why a profile's system could not be deployed, or "" if there was no problem."""
         return ""
 
+    def nodes_run_on_this_host(self) -> bool:
+        """Return whether the cluster's nodes are known to share their CPUs with this process."""
+        return False
+
     def why_host_is_too_slow(self, cluster: Cluster, namespace: str, promises: Collection[str]) -> str:
         """Return a skip reason if the cluster's host cannot carry the load of a scenario, or "".
 
