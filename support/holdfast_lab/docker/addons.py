@@ -4,7 +4,9 @@ from __future__ import annotations
 
 import json
 from collections.abc import Sequence
+from contextlib import suppress
 
+from holdfast.programs.commands import CommandFailed
 from holdfast_lab import kubectl
 from holdfast_lab.embedded import addons, platform_images
 from holdfast_lab.embedded.layout import HERE, Folders
@@ -50,6 +52,23 @@ def configure_new_cluster(platform: LabProvider, nodes: Sequence[str]) -> None:
         _patch_pods(platform, "daemonset/kindnet", {"containers": [unlimited]})
 
 
-def _patch_pods(platform: LabProvider, workload: str, pod_spec: dict[str, object]) -> None:
+def raise_provisioner_rate_limit(platform: LabProvider) -> None:
+    """Let kind's volume provisioner send more than five API requests a second, which it needs to poll its helper pods.
+
+    Do nothing if it is too old to have the flags, or is not running: volumes are then only created more slowly.
+    """
+    if platform.name != "kind":
+        return
+    name, namespace = "local-path-provisioner", "local-path-storage"
+    show_help = ["exec", f"deployment/{name}", "--pod-running-timeout=1s", "--", name, "start", "--help"]
+    with suppress(CommandFailed):
+        if "--kube-client-qps" in kubectl.run(platform, [f"--namespace={namespace}", *show_help]):
+            container = {"name": name, "args": ["--kube-client-qps=50", "--kube-client-burst=100"]}
+            _patch_pods(platform, f"deployment/{name}", {"containers": [container]}, namespace)
+
+
+def _patch_pods(
+    platform: LabProvider, workload: str, pod_spec: dict[str, object], namespace: str = "kube-system"
+) -> None:
     patch = json.dumps({"spec": {"template": {"spec": pod_spec}}})
-    kubectl.run(platform, ["--namespace=kube-system", "patch", workload, f"--patch={patch}"])
+    kubectl.run(platform, [f"--namespace={namespace}", "patch", workload, f"--patch={patch}"])

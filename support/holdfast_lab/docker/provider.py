@@ -161,6 +161,7 @@ class DockerProvider:
         if has_new_images or readiness.not_ready(self.kubeconfig, nodes, since):
             with self.steps.step("waiting until all nodes and add-ons are ready", usually_s=15):
                 readiness.wait_until_ready(self.kubeconfig, nodes, since, namespaces=[])  # only the nodes, no pods
+                addons.raise_provisioner_rate_limit(self)
                 addons.install(self)
                 readiness.wait_until_ready(self.kubeconfig, nodes, since)
                 if platform_images.has_metrics(Folders.for_current_user()):

@@ -54,6 +54,11 @@ def test_the_chosen_subnets_are_used_and_the_network_plugin_has_no_limit(laptop)
     assert "limits" not in kindnet["spec"]["template"]["spec"]["containers"][0]["resources"]
 
 
+def test_the_volume_provisioner_has_a_higher_rate_limit(laptop):
+    (provisioner,) = laptop.objects("pods -n local-path-storage -l app=local-path-provisioner")
+    assert "--kube-client-qps=50" in provisioner["spec"]["containers"][0]["args"]
+
+
 def test_a_stopped_docker_is_named_within_seconds(laptop):
     ran = laptop.run("holdfast test --tags @smoke", DOCKER_HOST=f"unix://{laptop.home}/stopped.sock")
     assert_refused(ran, ExitCode.NO_PLATFORM, "Start Docker")

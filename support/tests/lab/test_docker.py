@@ -154,7 +154,7 @@ def shell(monkeypatch: pytest.MonkeyPatch, tmp_path: Path, maker: ClusterTool) -
     monkeypatch.setenv("HOLDFAST_CACHE", str(tmp_path / "cache"))
     monkeypatch.delenv("HOLDFAST_PLATFORM", raising=False)
     monkeypatch.setattr("shutil.which", lambda tool, **_: f"/nowhere/{tool}")
-    monkeypatch.setattr(kubectl, "run", lambda _, arguments, **__: made.asked.append(f"kubectl {arguments} json"))
+    monkeypatch.setattr(kubectl, "run", lambda _, arguments, **__: made.asked.append(f"kubectl {arguments} json") or "")
     monkeypatch.setattr(readiness, "not_ready", lambda *_: [])
     monkeypatch.setattr(readiness, "wait_until_ready", lambda *_, **__: made.asked.append("wait for json"))
     return made
