@@ -18,8 +18,6 @@ import sys
 from importlib import import_module
 from typing import TYPE_CHECKING
 
-from holdfast import old_names
-
 if TYPE_CHECKING:
     from holdfast.base.english import format_value
     from holdfast.base.errors import Broken, Skipped, Unknown
@@ -49,8 +47,6 @@ try:
 except ImportError:
     sys.stderr.write("holdfast does not run on Windows. Run it in WSL 2, or in a Linux container.\n")
     raise SystemExit(2) from None  # ExitCode.USAGE
-
-old_names.install(__name__)
 
 __all__ = [
     "ApiError",

@@ -22,8 +22,8 @@ from holdfast.scenario.platform.services import ServiceReader
 from holdfast.scenario.platform.workloads import WorkloadReader
 from holdfast.stores.postgres.kind import PostgresStore
 from holdfast.stores.postgres.settings import failover_settings
+from holdfast_examples.jewelry_shop.binding.installation import JewelryShop
 from holdfast_examples.jewelry_shop.binding.settings import JewelryShopSettings
-from holdfast_examples.jewelry_shop.binding.shop import JewelryShop
 from support.tests import diagnoses
 from support.tests.explained import raises_explained
 from support.tests.fakes.shop_profile import SHOP

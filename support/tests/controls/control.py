@@ -2,14 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Container, Mapping
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
-from functools import cache
 from types import SimpleNamespace
 from typing import Any
-from unittest.mock import MagicMock
 
-from holdfast.old_names import NAMES
 from holdfast_examples.jewelry_shop.tests.test_shop_matchers import CASES
 
 THING = "thing"
@@ -47,40 +44,9 @@ def case(name: str, where: str, *things: Any, index: int = 0, **beside: Any) -> 
     return Control(where, lambda: make_case().good, lambda: make_case().bad[index][0], things, beside)
 
 
-@cache
-def _new_names(old: str) -> list[str]:
-    """Return every name that old_names.txt gives to a member called `old`, in any class."""
-    new_names: list[str] = []
-    for renames in NAMES.values():
-        new_names += [new.rpartition(".")[2] for name, new in renames.items() if name.endswith(f".{old}")]
-    return new_names
-
-
-def _current_name(name: str, members: Container[str]) -> str:
-    """Return the one of a fake's `members` that used to be called `name`, or else `name` itself."""
-    if name in members:
-        return name
-    return next((new for new in _new_names(name) if new in members), name)
-
-
-class Stub(SimpleNamespace):
-    """A stub whose attributes can also be read by their old names, as the steps of earlier releases do."""
-
-    def __getattr__(self, name: str) -> Any:
-        return object.__getattribute__(self, _current_name(name, dir(self)))
-
-
-class OldNamesMock(MagicMock):
-    """A mock on which an old name leads to the member that a control has set up under the new name."""
-
-    def __getattr__(self, name: str) -> Any:
-        current = _current_name(name, {*vars(self), *vars(self).get("_mock_children", ())})
-        return super().__getattr__(name) if current == name else getattr(self, current)
-
-
 def fake(**attributes: Any) -> Any:
     """Return a stub with only the given attributes."""
-    return Stub(**attributes)
+    return SimpleNamespace(**attributes)
 
 
 class Later:

@@ -31,7 +31,7 @@ from holdfast.verdicts.verdict import MIN_SUCCESSES
 from holdfast_examples.bud_stack.tests.fake_platform import FakePlatform
 from holdfast_examples.jewelry_shop.binding.installation import JewelryShop
 from holdfast_examples.jewelry_shop.binding.settings import JewelryShopSettings
-from support.tests.controls.control import THING, Later, OldNamesMock
+from support.tests.controls.control import THING, Later
 from support.tests.controls.table import CONTROLS
 from support.tests.fakes.shop_profile import SHOP
 
@@ -63,10 +63,8 @@ class ControlThings:
 
     def get(self, kind: type, _: str = "") -> Any:
         """Return the recorded object of this type, or a mock if the control provides none."""
-        real = (
-            {"comeback": RecoveryTracker(OldNamesMock(suite=OldNamesMock(limits=Limits())))} if kind is Injector else {}
-        )
-        return self.known.setdefault(kind, OldNamesMock(name=kind.__name__, **real))
+        real = {"comeback": RecoveryTracker(MagicMock(suite=MagicMock(limits=Limits())))} if kind is Injector else {}
+        return self.known.setdefault(kind, MagicMock(name=kind.__name__, **real))
 
     def latest(self, kind: type) -> Any:
         """Return a recorded instance of this type or of a subclass, or else a mock."""
@@ -90,7 +88,7 @@ class ControlWorld:
 
     def __init__(self) -> None:
         self.things, self.ending = ControlThings(), False
-        self.installation = cast(Any, OldNamesMock(name="installation"))
+        self.installation = cast(Any, MagicMock(name="installation"))
         self.installation.__class__ = JewelryShop
         self.installation.profile, self.installation.own = SHOP, JewelryShopSettings(**SHOP.own)
         self.installation.query_every_pod = partial(JewelryShop.query_every_pod, self.installation)
@@ -100,9 +98,9 @@ class ControlWorld:
         self._make_store(self.installation.database, PostgresStore, SHOP.postgres["database"])
         self._make_store(self.installation.cache, RedisStore, SHOP.redis["cache"])
         self.installation.cache.healthy_matcher.return_value = agrees_on_one_master(replica_count=2, sentinel_count=3)
-        self.suite: Any = OldNamesMock(name="suite", limits=Limits(at_rest=_SHORT_S), profile=self.installation.profile)
-        self.traffic: Any = OldNamesMock(name="traffic")
-        self.incident = cast(Any, OldNamesMock(name="incident", traffic=OldNamesMock(needed_writes=MIN_SUCCESSES)))
+        self.suite: Any = MagicMock(name="suite", limits=Limits(at_rest=_SHORT_S), profile=self.installation.profile)
+        self.traffic: Any = MagicMock(name="traffic")
+        self.incident = cast(Any, MagicMock(name="incident", traffic=MagicMock(needed_writes=MIN_SUCCESSES)))
         self.incident.traffic.specification = TrafficSpec()
         self.incident.__class__, self.incident.system = PostgresFailover, self.installation
         self.incident.store, self.incident.world = self.installation.database, self
@@ -123,7 +121,7 @@ class ControlWorld:
         """The store of this name, or of this kind; any other part is a dummy."""
         stores = {"database": self.installation.database, "cache": self.installation.cache}
         return (
-            stores.get(name, OldNamesMock())
+            stores.get(name, MagicMock())
             if name
             else next(store for store in stores.values() if isinstance(store, kind))
         )

@@ -7,7 +7,6 @@ import re
 from itertools import chain
 
 import pytest
-import yaml
 
 from holdfast.base.errors import Broken, explanation_of
 from holdfast.base.explanation import Explanation
@@ -15,7 +14,7 @@ from holdfast.base.paths import shipped_dir
 from holdfast.discovery import namespace
 from holdfast.discovery.workload import workloads
 from holdfast.findings import tried
-from holdfast.plugin.discovery import PromisesAtRisk, Rule, Stops, at_source, rolled_out, rules, target_of
+from holdfast.plugin.discovery import Rule, Stops, rules
 from holdfast.scenario.judging.blame import is_cited
 from holdfast.stores.kafka.settings import MIN_ISR, OFFSETS, UNCLEAN, KafkaSettings, Topic
 from holdfast.stores.mongodb.durability import Durability
@@ -64,7 +63,7 @@ def test_a_new_fix_is_pasteable_only_once_it_is_recorded(monkeypatch):
 
 @pytest.mark.parametrize(
     ("explains", "expected"),
-    [(None, ("A", "B")), (("C",), ("C",)), ((), ()), ("C, D", ("C", "D")), (rules.IF_BLAMED, ())],
+    [(None, ("A", "B")), (("C",), ("C",)), ((), ()), ("C, D", ("C", "D"))],
 )
 def test_promises_may_be_tuples_or_released_strings(explains, expected):
     rule = Rule("code", "Fix it.", Stops.PRIMARY, explains)
@@ -77,23 +76,6 @@ def test_a_finding_has_the_promises_of_its_rule_unless_it_is_given_others():
     assert rule.found("text").promises == ("A",)
     assert rule.found("text", ("B",)).promises == ("B",)
     assert rule.found("text", "").promises == ()
-
-
-def test_a_plugin_assesses_and_fixes_a_workload_as_released():
-    from holdfast.discovery import keepers, lifecycle
-
-    api = made.website(lifecycle={})
-    kept("deployments", "site", **HELM)(api)
-    api.get("deployments", "site", made.NS)["spec"]["replicas"] = 1
-    (site,) = workloads(namespace.read_namespace(api.cluster(), made.NS))
-
-    (finding,) = site.risks(site.containers[0], endangered=PromisesAtRisk("A, B", "", "", ""))
-    assert (finding.rule, finding.promises) == (rules.SINGLE_REPLICA, ("A", "B"))
-    change = at_source(one=site, rule=finding.rule, text="Scale it.", manifest={"spec": {"replicas": 2}})
-    assert yaml.safe_load(change.copy) == {"replicaCount": 2}
-    assert rolled_out(one=site).endswith(target_of(one=site))
-    assert keepers.keeper_of(site.body) == "the values of the Helm release web"
-    assert [risk.rule for risk in lifecycle.risks(site, site.containers[0])] == [rules.NO_PRE_STOP]
 
 
 def test_a_failure_cites_a_finding_even_if_its_text_was_cut():

@@ -104,7 +104,7 @@ def test_fixes_mention_only_known_chart_values(trial: DiscoveryRun) -> None:
 def test_manifest_findings_do_not_repeat_live_findings(trial: DiscoveryRun, live: str, number: int) -> None:
     said = [] if live == "none" else [rules.NOT_FLUSHED.found("db-0 has it", passing=live == "passing")]
     store = object.__new__(
-        type("Asked", (Galera,), {"promises_at_risk": {}, "declared": trial.discovery.components[0].findings})
+        type("Asked", (Galera,), {"promises_at_risk": {}, "manifest_findings": trial.discovery.components[0].findings})
     )
     vars(store).update(risks=lambda _: said, with_fixes=list)
     found = store.findings(Deadline(1), rules.NOT_FLUSHED.stops)

@@ -13,7 +13,7 @@ import yaml
 from holdfast.discovery.changes import with_fixes
 from holdfast.discovery.discover import discover
 from holdfast.findings import rules
-from holdfast.findings.values import as_one
+from holdfast.findings.values import merge_yaml
 from holdfast.report.redaction import redact
 from holdfast.scenario.judging.blame import suggested_fixes
 from holdfast.stores.postgres import rules as postgres
@@ -151,4 +151,4 @@ def test_the_pre_stop_fix_edits_the_helm_create_template():
 
 def test_values_with_a_common_key_are_merged():
     pieces = ["a:\n  text: |\n    one\n  list: [{name: x, b: 1}]", "a:\n  list: [{name: x, c: 2}]\n  text: |\n    two"]
-    assert yaml.safe_load(as_one(pieces)) == {"a": {"text": "one\ntwo\n", "list": [{"name": "x", "b": 1, "c": 2}]}}
+    assert yaml.safe_load(merge_yaml(pieces)) == {"a": {"text": "one\ntwo\n", "list": [{"name": "x", "b": 1, "c": 2}]}}

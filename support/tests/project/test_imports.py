@@ -19,9 +19,8 @@ Files = Mapping[str, str]  # path below support/, or below the checkout for step
 
 # Low to high. A module imports only from its own folder and from lower layers, not from a neighbour.
 _LAYERS = (
-    "old_names",
     "base",
-    "kube programs verdicts",
+    "kube migrations programs verdicts",
     "clients findings profiles",
     "observer",
     "clusters",

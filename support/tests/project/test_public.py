@@ -14,7 +14,6 @@ import pytest
 
 from holdfast import plugin
 from holdfast.base.paths import shipped_dir
-from holdfast.old_names import NAMES
 from support.tests.manual.pages import DOCS, blocks_of
 from support.tests.observer.pod import output_in_pod
 
@@ -24,8 +23,7 @@ PAGES_WITH_CODE = ["reference/python-api.md", "guides/add-steps.md", "guides/wri
 
 
 def exported_names(module: str) -> list[str]:
-    """Return the module's `__all__` without the names that it keeps for earlier releases."""
-    return [name for name in import_module(module).__all__ if name not in NAMES.get(module, ())]
+    return import_module(module).__all__
 
 
 def private_imports(source: str) -> list[str]:
@@ -70,14 +68,9 @@ def test_a_private_import_is_noticed() -> None:
 
 
 @pytest.mark.process
-def test_the_pod_has_the_module_for_probes_and_the_old_names(tmp_path) -> None:
-    code = """
-from holdfast.plugin.probe import *
-from holdfast.observer.agent.journal import Journal
-from holdfast.observer.agent.resp import Refused, address_of
-print(Journal.__name__, Refused.__name__, address_of.__module__)
-"""
-    assert output_in_pod(tmp_path, "-c", code) == "JournalFile ErrorReply holdfast.stores.redis.probe"
+def test_the_pod_has_the_module_for_probes(tmp_path) -> None:
+    code = "from holdfast.plugin.probe import *; print(LedgerProbe.__name__)"
+    assert output_in_pod(tmp_path, "-c", code) == "LedgerProbe"
 
 
 @pytest.mark.process

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import ast
 import re
 import shutil
 from pathlib import Path
@@ -14,9 +13,8 @@ from holdfast.base.errors import ExitCode
 from holdfast.base.feature_files import read
 from holdfast.base.releases import upgrade_table
 from holdfast.commands.upgrade import upgrade
-from holdfast.old_names import module_today
 from holdfast.profiles import load_profile
-from support.tests.releases.frozen import CHECKOUT, installed, python, unpack, with_todays_library
+from support.tests.releases.frozen import CHECKOUT, python
 
 OLD = """\
 # Grüße: "all sources are asked who leads the database" @needs.fences
@@ -142,61 +140,6 @@ def test_a_rewritten_profile_means_the_same_and_keeps_its_comments(
     assert load_profile(str(file)) == before
     assert all(comment in file.read_text() for comment in comments)
     assert "0 of 1 files rewritten" in upgraded(file)[1]
-
-
-def test_old_steps_work_with_rewritten_imports(old: Path, wheel: Path, tmp_path: Path) -> None:
-    home = unpack(old.name, tmp_path)
-    ran = installed(wheel, home, "-P", "-m", "holdfast.cli", "upgrade", "steps", "environment.py")
-    assert "files rewritten" in ran.stdout, ran.stderr
-    files = [home / "environment.py", *home.glob("steps/*.py")]
-    left = []
-    for statement in ast.parse("\n".join(file.read_text() for file in files)).body:
-        if isinstance(statement, ast.ImportFrom):
-            # An imported name may itself be a module that has moved out of its package.
-            names = [f"{statement.module}.{alias.name}" for alias in statement.names]
-            if any(name.startswith("support") or module_today(name) != name for name in names):
-                left.append(ast.unparse(statement))
-    assert len(left) == ran.stdout.count("not rewritten") < len(files)
-    ran = python(with_todays_library(home, wheel), "-m", "behave", "--dry-run")
-    assert "All steps are defined." in ran.stdout, ran.stdout[-3000:] + ran.stderr
-
-
-@pytest.mark.parametrize(
-    ("before", "after"),
-    [
-        (
-            "from holdfast.web.visitors import Visitors",
-            "from holdfast.checks.web.visitors import PageTraffic as Visitors",
-        ),
-        ("from holdfast import then, web", "from holdfast import then\nfrom holdfast.checks import web"),
-        ("from holdfast.observer import verdicts", "from holdfast.verdicts import verdict as verdicts"),
-        ("from holdfast.kube.kinds import Kind", "from holdfast.kube.kinds import ResourceKind as Kind"),
-        ("from holdfast.quota import *", "from holdfast.checks.quota import *"),
-        ("import holdfast.quota as limits", "from holdfast.checks import quota as limits"),
-        ("from holdfast import Broken, Unknown  # ours", "from holdfast import Broken, Unknown  # ours"),
-        ("from holdfast.runner.hooks import *", "from holdfast.runner.hooks import *"),
-    ],
-)
-def test_imports_of_16cc32e4_get_todays_names(tmp_path: Path, before: str, after: str) -> None:
-    (file := tmp_path / "steps.py").write_text(f"{before}\n")
-    assert (upgraded(file)[0], file.read_text()) == (ExitCode.OK, f"{after}\n")
-    assert "0 of 1 files rewritten; 0 places" in upgraded(file)[1]
-
-
-@pytest.mark.parametrize("text", ["import holdfast.quota\n", "from holdfast import quota  # ours\n"])
-def test_an_import_that_is_not_rewritten_is_named(tmp_path: Path, text: str) -> None:
-    (file := tmp_path / "steps.py").write_text(text)
-    code, said = upgraded(file)
-    assert (code, "steps.py:1: not rewritten" in said, file.read_text()) == (ExitCode.USAGE, True, text)
-
-
-def test_imports_of_a_teams_own_package_support_stay(tmp_path: Path) -> None:
-    (tmp_path / "support").mkdir()
-    (tmp_path / "support/errors.py").touch()
-    own = "from support.errors import Refusal\nfrom support import helpers\n"
-    (file := tmp_path / "steps.py").write_text(f"{own}from support.expect import (\n    expect,\n)\nx = 1\n")
-    assert upgraded(tmp_path)[0] == ExitCode.OK
-    assert file.read_text() == f"{own}from holdfast.base.expect import expect\nx = 1\n"
 
 
 def test_unreadable_files_are_named_and_the_others_upgraded(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:

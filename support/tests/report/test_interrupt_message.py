@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from holdfast.report import outcome
+from holdfast.report import compat
 
 
 def test_an_interrupt_is_reported_as_a_stopped_run() -> None:
     assert (
-        outcome.message_of(KeyboardInterrupt("SIGTERM"))
+        compat.message_of(KeyboardInterrupt("SIGTERM"))
         == "Inconclusive: the run was stopped before this check had finished."
     )

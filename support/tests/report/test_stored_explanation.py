@@ -27,7 +27,7 @@ from holdfast.report.verdict import parse_result
 from holdfast.runner import transfer
 from holdfast.runner.conclusion import read_run_verdict
 from holdfast.runner.console.events import Event, EventFile
-from holdfast.verdicts.recovery_budget import RecoveryBudget, Term
+from holdfast.verdicts.recovery_budget import BudgetTerm, RecoveryBudget
 from support.tests.base.test_explanation import FINDING, FULL
 from support.tests.report.test_first_page import LOST, page, verdict, words_of
 from support.tests.runner.test_parallel import PARALLEL, behave
@@ -87,7 +87,7 @@ def test_the_complaints_in_an_old_result_reach_the_first_page(complaints):
 
 
 @pytest.mark.parametrize(
-    "observation", [FINDING, RecoveryBudget("takeover", (Term("ttl", 90),), "ttl", 90).describe_excess(30)]
+    "observation", [FINDING, RecoveryBudget("takeover", (BudgetTerm("ttl", 90),), "ttl", 90).describe_excess(30)]
 )
 def test_slow_settings_are_shown_before_a_diagnosed_cause(observation):
     explanation = Explanation("Late.", observations=[observation], causes=["db-0 is not ready"])

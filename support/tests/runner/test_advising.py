@@ -12,7 +12,7 @@ from behave.model_core import Status
 from behave.parser import parse_feature
 
 from holdfast.base.errors import Broken, Unknown, unsafe_target
-from holdfast.base.explanation import Explanation
+from holdfast.base.explanation import Explanation, Suggestion
 from holdfast.checks.advice import logs_to_read
 from holdfast.checks.web import causes
 from holdfast.checks.web.causes import causes_of_errors
@@ -20,7 +20,7 @@ from holdfast.checks.web.customers import Customers
 from holdfast.checks.web.generic_system import GenericSystem
 from holdfast.checks.workloads import replacement
 from holdfast.discovery import namespace
-from holdfast.report.advice import Advice, Item
+from holdfast.report.advice import Advice
 from holdfast.report.outcome import BROKEN, FAILED, AllureOutcome, with_advice
 from holdfast.runner import advising
 from holdfast.scenario.world import World
@@ -110,24 +110,28 @@ def test_a_pass_is_unstable_until_the_finding_is_gone(tmp_path, home, monkeypatc
 @pytest.mark.parametrize(
     ("outcome", "changes", "told"),
     [
-        (AllureOutcome(FAILED, "Away."), (Item("Do."),), Advice((Item("Do."),), "it")),
-        (AllureOutcome(FAILED, "Away."), (), Advice(look_at=(Item('in the report: "pods"'), Item("the log")))),
+        (AllureOutcome(FAILED, "Away."), (Suggestion("Do."),), Advice((Suggestion("Do."),), "it")),
         (
-            AllureOutcome(BROKEN, Explanation("Refused.", advice=Advice((Item("Do."),)))),
+            AllureOutcome(FAILED, "Away."),
             (),
-            Advice((Item("Do."),), "it"),
+            Advice(look_at=(Suggestion('in the report: "pods"'), Suggestion("the log"))),
+        ),
+        (
+            AllureOutcome(BROKEN, Explanation("Refused.", advice=Advice((Suggestion("Do."),)))),
+            (),
+            Advice((Suggestion("Do."),), "it"),
         ),
         (AllureOutcome(BROKEN, Explanation("Not judged.", remedies=["Wait."])), (), Advice()),
         (AllureOutcome(BROKEN, "Cordoned. Wait.", error=unsafe_target("Cordoned.", "Wait.")), (), Advice()),
         (
             AllureOutcome(BROKEN, "Too few.", error=Unknown()),
             (),
-            Advice(look_at=(Item('in the report: "pods"'), Item("the log"))),
+            Advice(look_at=(Suggestion('in the report: "pods"'), Suggestion("the log"))),
         ),
     ],
 )
 def test_a_failure_message_ends_with_a_fix_a_remedy_or_logs_to_read(outcome, changes, told):
-    assert with_advice(outcome, Advice(changes, "it", (Item("the log"),)), ["pods"]).explanation.advice == told
+    assert with_advice(outcome, Advice(changes, "it", (Suggestion("the log"),)), ["pods"]).explanation.advice == told
 
 
 def test_advice_to_add_a_replica_includes_the_follow_up_fixes(tmp_path, home):

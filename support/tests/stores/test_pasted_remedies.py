@@ -7,9 +7,9 @@ import re
 import pytest
 
 from holdfast.base.errors import AccessDenied, Broken
+from holdfast.base.plain_text import split_advice as split
 from holdfast.base.waiting import Deadline
 from holdfast.failover import health_checks
-from holdfast.report.advice import split
 from support.tests.stores.lab import ADDRESSES, PASSWORD
 from support.tests.stores.redis_lab import namespace
 from support.tests.stores.test_postgres_outside import rented  # noqa: F401 (a fixture)

@@ -11,7 +11,7 @@ import pytest
 from holdfast.base.errors import ExitCode, Refusal, Unknown
 from holdfast.base.waiting import Deadline
 from holdfast.observer import leftovers
-from holdfast.scenario.traffic import LONGEST_S
+from holdfast.observer.plan import MAX_PROBE_RUN_S
 from holdfast.stores.redis.durability import store_test_value
 from holdfast.stores.redis.memory import evicts_no_keys, read_memory
 from holdfast.stores.redis.resp_workload import parse_info
@@ -129,5 +129,5 @@ def test_the_keys_of_a_killed_run_are_reported_until_they_are_gone(
         world.suite.run = "uninstall"
         assert world.installation.cache.remove_own_data() == "1 keys hf:*"
     else:
-        config_maps.ahead += LONGEST_S + 1
+        config_maps.ahead += MAX_PROBE_RUN_S + 1
     assert leftovers.notices(config_maps, STORES_NAMESPACE) == []

@@ -1,4 +1,4 @@
-"""`holdfast upgrade`: rewrites a user's profiles, features and imports from an earlier release to today's."""
+"""`holdfast upgrade`: rewrites a user's profiles and features from an earlier release to today's."""
 
 from __future__ import annotations
 
@@ -11,19 +11,17 @@ from pathlib import Path
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.paths import shipped_dir, workspace_dir
 from holdfast.base.text import NotUtf8, decode, encode_like
-from holdfast.commands.upgrade import features, imports, profiles
+from holdfast.commands.upgrade import features, profiles
 
 # Each changes the lines of a file in place, and yields remarks: the line, the text, whether the user has to act.
-_REWRITERS = {".feature": features.rewrite, ".py": imports.rewrite, ".yaml": profiles.rewrite, ".yml": profiles.rewrite}
+_REWRITERS = {".feature": features.rewrite, ".yaml": profiles.rewrite, ".yml": profiles.rewrite}
 
 
 def upgrade(paths: Sequence[Path], echo: Callable[[str], object], *, dry_run: bool) -> int:
     """Upgrade these files and folders, or the whole workspace. Return the exit code USAGE if manual changes remain."""
     for path in paths:
         if not os.path.exists(path):
-            raise Refusal(
-                f"There is no {path}.", "Name a profile, a feature, a Python file or a folder.", ExitCode.USAGE
-            )
+            raise Refusal(f"There is no {path}.", "Name a profile, a feature or a folder.", ExitCode.USAGE)
     files: dict[Path, Path] = {}
     for path in paths or [workspace_dir()]:
         for file in _find_files(path):

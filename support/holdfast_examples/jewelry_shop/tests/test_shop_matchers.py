@@ -14,7 +14,6 @@ from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.matchers.base import mismatch
 from holdfast.checks import served
 from holdfast.checks.web import request_logs
-from holdfast.clients import answers
 from holdfast.clients.http import HttpResponse
 from holdfast.failover import ledger
 from holdfast.scenario.inspections import comparison
@@ -24,6 +23,8 @@ from holdfast.stores.postgres import replica_checks
 from holdfast.verdicts.ledger import LedgerVerdict
 from holdfast.verdicts.verdict import Verdict
 from holdfast_examples.common.binding import sales
+from holdfast_examples.common.binding.responses import has_http_status
+from holdfast_examples.common.binding.rows import differences
 from holdfast_examples.jewelry_shop.binding import reconnection
 from holdfast_examples.jewelry_shop.binding.api import OpenShop, Person
 from holdfast_examples.jewelry_shop.binding.response_matchers import has_json_fields, has_status_within
@@ -104,7 +105,7 @@ class Case:
 
 CASES: dict[str, Callable[[], Case]] = {
     "answered": lambda: Case(
-        answers.answered(200),
+        has_http_status(200),
         OK,
         (READ_ONLY, "database_read_only"),
         (HttpResponse("GET", "/x", 0, error="timed out"), "got no response: no response (timed out"),
@@ -371,5 +372,5 @@ def test_unapplied_and_unknown_migrations_are_both_reported(
 
 
 def test_numbers_and_numeric_strings_are_compared_by_value() -> None:
-    assert comparison.differences({"a": "750.00", "b": 1}, {"a": 750, "b": "1"}, ["a", "b"]) == []
-    assert comparison.differences({"a": "9"}, {"a": "90"}, ["a"]) == ["a is 90 instead of 9"]
+    assert differences({"a": "750.00", "b": 1}, {"a": 750, "b": "1"}, ["a", "b"]) == []
+    assert differences({"a": "9"}, {"a": "90"}, ["a"]) == ["a is 90 instead of 9"]
