@@ -46,7 +46,7 @@ def summarize_load(result: LoadResult, seconds: float, grows: float = 0.0) -> Re
     separately, so that the quiet start cannot hide it.
     """
     verdict = result.judge()
-    if verdict.kind == "invalid":
+    if verdict.kind == "inconclusive":
         raise Unknown(f"the load generator did not keep its schedule: {verdict.reason}")
     summarise_response_times("a growing crowd", NORMAL, result.attempts).attach()
     failed = [attempt.error for attempt in result.attempts if not attempt.ok]

@@ -103,7 +103,7 @@ class RollingDrain(LostFailureDomain):
             self.traffic.step_results.conclusions.append(judgement.conclude)
             verdict = replace(judgement.verdict, reason=f"{judgement.verdict.reason} when {result.node} was drained")
             verdicts.append(ExplainedVerdict(verdict, result.causes, judgement.figures()))
-        worst = min(verdicts, key=lambda judged: (judged.verdict.kind != "broken", judged.verdict.kept))
+        worst = min(verdicts, key=lambda judged: judged.verdict.rank)
         record_causes(self.world, worst.causes)
         return worst
 
@@ -230,7 +230,7 @@ def _await_service(incident: RollingDrain, since: float, period: str) -> None:
     traffic.step_results.conclusions.pop()
     measured = [incident.measure_endpoint(probe, inf).measurement.bounds for probe in traffic.endpoint_probes]
     downtime = f"down for {max(measured, key=lambda bounds: bounds.lower)}"
-    if judged.verdict.kind in ("broken", "inconclusive"):
+    if not judged.verdict.kept and judged.verdict.flaw is None:
         judged = replace(judged, verdict=replace(judged.verdict, reason=downtime))
     headline = f"Customers were not served {period}: {downtime}"
     expect(judged, keeps_the_promise("customers served again", figure_told=True), headline)

@@ -99,17 +99,19 @@ class LoadResult:
     def judge(self) -> Verdict:
         """Return the load test's verdict: "kept" if at least 99% of the requests succeeded, or else "broken".
 
-        The verdict is "invalid" if the load generator itself did not send the requests as planned.
+        The verdict is "inconclusive" if the load generator itself did not send the requests as planned.
         """
         # Check this first: a generator that falls behind also drops requests at the end.
         late = measure_lateness(self.attempts).p99
         if late > _MAX_DELAY_S:
-            return Verdict("invalid", f"the load generator sent requests {late * 1000:.0f} ms late (99th percentile)")
+            reason = f"the load generator sent requests {late * 1000:.0f} ms late (99th percentile)"
+            return Verdict("inconclusive", reason)
         if len(self.attempts) < _MIN_SUCCESS_SHARE * self.planned:
-            return Verdict("invalid", f"only {len(self.attempts)} of {self.planned} planned requests are accounted for")
+            reason = f"only {len(self.attempts)} of {self.planned} planned requests are accounted for"
+            return Verdict("inconclusive", reason)
         if self.pod_overlap < _MIN_OVERLAP:
             return Verdict(
-                "invalid", f"the load generator's pods ran together for only {self.pod_overlap:.0%} of the peak"
+                "inconclusive", f"the load generator's pods ran together for only {self.pod_overlap:.0%} of the peak"
             )
         if self.success_rate < _MIN_SUCCESS_SHARE:
             return Verdict("broken", f"only {self.success_rate:.2%} of {self.planned} requests succeeded")

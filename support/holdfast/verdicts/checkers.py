@@ -15,7 +15,7 @@ from holdfast.verdicts.ledger import LedgerVerdict, WriteKey, format_examples, f
 from holdfast.verdicts.verdict import MIN_SUCCESSES, Verdict
 
 WHOLE_STORE = "the store"  # stands for the place in a verdict that is not about a single place
-_NOTHING_READ = (WHOLE_STORE, Verdict("unknown", "the test data was not read back from any server"))
+_NOTHING_READ = (WHOLE_STORE, Verdict("inconclusive", "the test data was not read back from any server"))
 
 
 @dataclass(frozen=True, slots=True)
@@ -32,7 +32,7 @@ class NothingLost(Checker):
                 verdict = Verdict("broken", tally.failure_summary)
             elif tally.lost and unrecorded and tally.place in drained_places:
                 doubt = f"{unrecorded} consumer requests may have removed messages without recording them"
-                verdict = Verdict("unknown", f"{len(tally.lost)} confirmed writes were not found, but {doubt}")
+                verdict = Verdict("inconclusive", f"{len(tally.lost)} confirmed writes were not found, but {doubt}")
             else:
                 verdict = _judge_place(tally, tally.lost)
             results.append((tally.place, verdict))
@@ -89,7 +89,7 @@ class Converged(Checker):
         all_rows = set().union(*rows_by_place.values())
         if len(rows_by_place) < 2 or not all_rows:
             reason = "comparing replicas requires at least two of them and one stored write"
-            return [(WHOLE_STORE, Verdict("unknown", reason))]
+            return [(WHOLE_STORE, Verdict("inconclusive", reason))]
 
         results = []
         for place, rows in rows_by_place.items():
@@ -124,16 +124,16 @@ def run_checkers(
         after = tally.confirmed - before
         if before < needed_before or after < needed_after:
             counts = f"{before} before the fault ({needed_before} needed) and {after} after it ({needed_after} needed)"
-            results.append((tally.place, Verdict("unknown", f"too few confirmed writes: {counts}")))
+            results.append((tally.place, Verdict("inconclusive", f"too few confirmed writes: {counts}")))
     if not any(isinstance(checker, NothingLost) for checker in checkers):
         reason = "nothing checks for lost writes: add NothingLost or AtLeastOnce to the store's checkers"
-        results.append((WHOLE_STORE, Verdict("unknown", reason)))
+        results.append((WHOLE_STORE, Verdict("inconclusive", reason)))
     for checker in checkers:
         verdicts = checker.check(read)
         if verdicts:
             results.extend(verdicts)
         else:
-            results.append((WHOLE_STORE, Verdict("unknown", f"the checker {checker} returned no verdict")))
+            results.append((WHOLE_STORE, Verdict("inconclusive", f"the checker {checker} returned no verdict")))
 
     place_order = {tally.place: index for index, tally in enumerate(read.verdicts)}
 
@@ -154,7 +154,7 @@ def _judge_place(tally: LedgerVerdict, wrong_writes: Sequence[str]) -> Verdict:
     if wrong_writes:
         return Verdict("broken", tally.failure_summary)
     if not tally.confirmed:
-        return Verdict("unknown", "no write was confirmed")
+        return Verdict("inconclusive", "no write was confirmed")
     return Verdict("kept", str(tally))
 
 
@@ -171,7 +171,7 @@ def _judge_final_acks(read: ReadBack) -> Verdict:
         if operation.kind == "ack" and operation.outcome == "ok":
             acked_at[operation.write] = min(operation.end, acked_at.get(operation.write, inf))
     if not acked_at:
-        return Verdict("unknown", "the broker confirmed no acknowledgement from a consumer")
+        return Verdict("inconclusive", "the broker confirmed no acknowledgement from a consumer")
 
     redelivered: set[WriteKey] = set()
     for delivery in read.history.deliveries:

@@ -173,4 +173,4 @@ class Checker(ABC):
 
     @abstractmethod
     def check(self, read: ReadBack) -> Sequence[PlaceVerdict]:
-        """Check the data, and return one or more (location, verdict) pairs. Too little data must give "unknown"."""
+        """Check the data, and return one or more (location, verdict) pairs. Too little data is "inconclusive"."""

@@ -59,13 +59,13 @@ class InOrder(Checker):
             if late:
                 doubt = "the store has reordered them, or an earlier delivery never reached a consumer"
                 reason = f"{len(late)} messages were first delivered after a later one{format_examples(late)}: {doubt}"
-                return [(CONSUMERS, Verdict("unknown", reason))]
+                return [(CONSUMERS, Verdict("inconclusive", reason))]
 
         proved_count = sum(operation.write in proved for operation in confirmed)
         evidence = f"the order could be verified for {proved_count} of {len(confirmed)} confirmed writes"
         if proved_count == 0 or proved_count < _MIN_PROVED_SHARE * len(confirmed):
             reason = f"{evidence}, which is too few: make the writer use fewer keys, or report the offset of each write"
-            return [(WHOLE_STORE, Verdict("unknown", reason))]
+            return [(WHOLE_STORE, Verdict("inconclusive", reason))]
         return [(WHOLE_STORE, Verdict("kept", f"{evidence}, and all of them are in order"))]
 
     def _compare(self, entries: Sequence[_Entry], writes: Mapping[WriteKey, Operation]) -> _Comparison:
@@ -222,5 +222,5 @@ def _judge_violations(read: ReadBack, place: str, overtaken_by: Mapping[WriteKey
     if is_drained and read.history.unrecorded_consumer_attempts:
         unrecorded = read.history.unrecorded_consumer_attempts
         doubt = f"{unrecorded} consumer requests may have requeued messages without recording them"
-        return Verdict("unknown", f"{reason}, but {doubt}")
+        return Verdict("inconclusive", f"{reason}, but {doubt}")
     return Verdict("broken", reason)

@@ -105,7 +105,7 @@ def judge_overlap(primary_terms: Sequence[PrimaryTerm], nothing_lost: Callable[[
     """
     if not primary_terms:
         return Verdict(
-            "unknown",
+            "inconclusive",
             "split brain cannot be checked, because no response identifies the member that confirmed the write",
         )
     possible_overlaps = find_overlaps(primary_terms)

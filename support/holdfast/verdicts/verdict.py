@@ -4,11 +4,7 @@ The downtime is known only as a lower and an upper bound, which `downtime.py` co
 
     kept          even the upper bound is within the limit
     broken        even the lower bound exceeds the limit
-    inconclusive  the limit lies between the bounds
-    unknown       too few attempts succeeded before or after the fault
-    invalid       the measurement is flawed: the observer was late or lost, or the service was already failing
-
-Only "kept" passes. The last three say nothing about the promise, and all make the step inconclusive.
+    inconclusive  the limit lies between the bounds, or the measurement has a `MeasurementFlaw`
 """
 
 from __future__ import annotations
@@ -16,6 +12,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
+from enum import Enum, auto
 from math import inf
 from typing import Literal
 
@@ -33,7 +30,7 @@ from holdfast.verdicts.downtime import (
 from holdfast.verdicts.own_load import OVERLOAD_REMEDY, find_self_inflicted_failures
 from holdfast.verdicts.unobserved import UnobservedPeriod, describe_unobserved
 
-VerdictKind = Literal["kept", "broken", "inconclusive", "unknown", "invalid"]
+VerdictKind = Literal["kept", "broken", "inconclusive"]
 
 MIN_SUCCESSES = 200  # successes that a verdict needs, both before and after the fault
 # Limits for the 99th percentile of the observer's lateness.
@@ -42,12 +39,20 @@ _MAX_LATE_SLOTS = 10  # beyond this, it did not generate the planned load
 _MAX_ERRORS_SHOWN = 3  # more show nothing new
 
 
+class MeasurementFlaw(Enum):
+    """The reason why the bounds of a downtime cannot be trusted."""
+
+    DISTORTED = auto()  # by a late or lost observer, by failures before the fault, or by holdfast's own load
+    TOO_FEW_SUCCESSES = auto()
+
+
 @dataclass(frozen=True, slots=True)
 class Verdict:
-    """A result and its reason. Only "kept" and "broken" are about the promise. After any other, measure again."""
+    """A result and its reason. An inconclusive one says nothing about the promise."""
 
     kind: VerdictKind
     reason: str
+    flaw: MeasurementFlaw | None = None  # set only on an inconclusive verdict about a downtime
 
     @property
     def kept(self) -> bool:
@@ -64,8 +69,7 @@ class Verdict:
         return 1
 
     def __str__(self) -> str:
-        label = self.kind if self.kind in ("kept", "broken") else "inconclusive"
-        return f"{label}: {self.reason}"
+        return f"{self.kind}: {self.reason}"
 
 
 @dataclass(frozen=True, slots=True)
@@ -101,9 +105,10 @@ class Measurement:
         """
         verdict = judge(self.bounds, limit, self.evidence, needed)
         may_be_own_load = self.bounds_without_own_load is not None and self.bounds_without_own_load.lower <= limit
-        if verdict.kind in ("broken", "inconclusive") and may_be_own_load:
-            return Verdict("invalid", f"down for {self.bounds}, but {describe_own_failures(self.own_failures)}")
-        if verdict.kind in ("unknown", "inconclusive") and self.evidence.slowed:
+        if not verdict.kept and verdict.flaw is None and may_be_own_load:
+            reason = f"down for {self.bounds}, but {describe_own_failures(self.own_failures)}"
+            return Verdict("inconclusive", reason, MeasurementFlaw.DISTORTED)
+        if verdict.kind == "inconclusive" and verdict.flaw is not MeasurementFlaw.DISTORTED and self.evidence.slowed:
             return replace(
                 verdict, reason=f"{verdict.reason}; holdfast had to lower its request rate: {OVERLOAD_REMEDY}"
             )
@@ -194,9 +199,8 @@ def judge(bounds: Downtime, limit: float, evidence: MeasurementEvidence, needed:
     if bounds.upper > limit:
         return Verdict("inconclusive", f"{summary}: a higher request rate is needed to measure this more precisely")
     if evidence.confirmed_after < needed:
-        return Verdict(
-            "unknown", f"only {evidence.confirmed_after} of the required {needed} requests succeeded after the fault"
-        )
+        reason = f"only {evidence.confirmed_after} of the required {needed} requests succeeded after the fault"
+        return Verdict("inconclusive", reason, MeasurementFlaw.TOO_FEW_SUCCESSES)
     return Verdict("kept", summary)
 
 
@@ -206,16 +210,16 @@ def _reject_weak_evidence(evidence: MeasurementEvidence, needed: int) -> Verdict
     Return None if the measurement can be used.
     """
     if evidence.interrupted:
-        return Verdict("invalid", f"the observer did not complete its measurement: {evidence.interrupted}")
+        reason = f"the observer did not complete its measurement: {evidence.interrupted}"
+        return Verdict("inconclusive", reason, MeasurementFlaw.DISTORTED)
     if evidence.failed_before:
         reason = f"{evidence.failed_before} requests had already failed before the fault"
         if evidence.errors_before_fault:
             reason += f": {'; '.join(evidence.errors_before_fault)}"
-        return Verdict("invalid", reason)
+        return Verdict("inconclusive", reason, MeasurementFlaw.DISTORTED)
     if evidence.confirmed_before < needed:
-        return Verdict(
-            "unknown", f"only {evidence.confirmed_before} of the required {needed} requests succeeded before the fault"
-        )
+        reason = f"only {evidence.confirmed_before} of the required {needed} requests succeeded before the fault"
+        return Verdict("inconclusive", reason, MeasurementFlaw.TOO_FEW_SUCCESSES)
     return None
 
 
@@ -233,9 +237,8 @@ def _reject_late_observer(bounds: Downtime, limit: float, evidence: MeasurementE
         return None
     delay = f"{late.p99 * 1000:.0f} ms late (p99; maximum {late.worst * 1000:.0f} ms)"
     slot = f"{evidence.request_interval_s * 1000:.0f} ms"
-    return Verdict(
-        "invalid", f"the observer sent its requests {delay}, more than half of the {slot} between two requests"
-    )
+    reason = f"the observer sent its requests {delay}, more than half of the {slot} between two requests"
+    return Verdict("inconclusive", reason, MeasurementFlaw.DISTORTED)
 
 
 def errors_before(attempts: Sequence[Attempt], fault: float) -> list[str]:

@@ -53,11 +53,11 @@ def test_requests_of_the_load_are_attempts_like_those_of_a_probe() -> None:
 @pytest.mark.parametrize(
     ("lines", "kind", "reason"),
     [
-        ([line(0), line(1)], "invalid", "only 2 of 4 planned requests are accounted for"),
-        ([line(seq, late=0.4) for seq in range(4)], "invalid", "the load generator sent requests 400 ms late"),
-        ([line(seq, late=0.4) for seq in range(3)], "invalid", "the load generator sent requests 400 ms late"),
+        ([line(0), line(1)], "inconclusive", "only 2 of 4 planned requests are accounted for"),
+        ([line(seq, late=0.4) for seq in range(4)], "inconclusive", "the load generator sent requests 400 ms late"),
+        ([line(seq, late=0.4) for seq in range(3)], "inconclusive", "the load generator sent requests 400 ms late"),
         ([line(0), line(1), line(2), line(3, 503)], "broken", "only 75.00% of 4 requests succeeded"),
-        ([], "invalid", "only 0 of 4 planned requests are accounted for"),
+        ([], "inconclusive", "only 0 of 4 planned requests are accounted for"),
     ],
 )
 def test_an_off_schedule_or_unanswered_load_is_not_accepted(lines: list[str], kind: str, reason: str) -> None:

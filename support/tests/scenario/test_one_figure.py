@@ -17,6 +17,7 @@ from holdfast.scenario.judging.timeline import build_timeline
 from holdfast.verdicts.downtime import Moment
 from holdfast.verdicts.gaps import find_success_gaps, longest_success_gap
 from holdfast.verdicts.ledger import LedgerVerdict, format_write_id
+from holdfast.verdicts.verdict import MeasurementFlaw
 from holdfast_examples.jewelry_shop.binding.customers import SALES
 from support.tests.controls.customers import FAULT, INJECTION, NO_WORLD, attempts, customers, happened
 from support.tests.scenario.test_incident import seen_by
@@ -117,20 +118,20 @@ def test_a_time_from_a_later_moment_has_its_own_limit_beside_the_whole_outage(re
 
 
 @pytest.mark.parametrize(
-    ("other", "kind"),
+    ("other", "kind", "flaw"),
     [
-        (attempts("proxy", 25), "kept"),
-        (attempts("proxy", 44), "broken"),
-        (slow(attempts("proxy"), FAULT, 44), "inconclusive"),
-        (failed_early(attempts("proxy", 1)), "invalid"),
-        (attempts("proxy", 1)[200:], "unknown"),
+        (attempts("proxy", 25), "kept", None),
+        (attempts("proxy", 44), "broken", None),
+        (slow(attempts("proxy"), FAULT, 44), "inconclusive", None),
+        (failed_early(attempts("proxy", 1)), "inconclusive", MeasurementFlaw.DISTORTED),
+        (attempts("proxy", 1)[200:], "inconclusive", MeasurementFlaw.TOO_FEW_SUCCESSES),
     ],
 )
-def test_the_worst_endpoint_decides_and_is_named(report, other, kind):
+def test_the_worst_endpoint_decides_and_is_named(report, other, kind, flaw):
     incident = crash(attempts(SALES, 20), proxy=other)
     verdict = incident.judge(30).verdict
-    assert (verdict.kind, verdict.reason.partition(":")[0]) == (kind, "by proxy")
-    told, ways = report(incident), [] if kind in ("invalid", "unknown") else ["by proxy", "sales"]
+    assert (verdict.kind, verdict.flaw, verdict.reason.partition(":")[0]) == (kind, flaw, "by proxy")
+    told, ways = report(incident), [] if flaw else ["by proxy", "sales"]
     assert [row.who for row in told.rows] == ways
     assert ("limit 30 s" in told.marks) == bool(ways)
 

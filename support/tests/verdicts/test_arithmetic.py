@@ -175,7 +175,7 @@ def test_the_ledger_names_exactly_the_writes_that_are_wrong(
     assert seen.confirmed_before == sum(write.outcome in acknowledged and write.seq < fault for write in attempts)
     assert seen.unknown_stored + seen.unknown_absent == len(attempts) - counts["ok"] - counts["fail"]
     wrong, enough = seen.lost + seen.phantom + seen.duplicates + seen.altered, 0 < seen.confirmed_before < counts["ok"]
-    assert verdict_of(seen, 1, 1).kind == ("broken" if wrong else "kept" if enough else "unknown")
+    assert verdict_of(seen, 1, 1).kind == ("broken" if wrong else "kept" if enough else "inconclusive")
 
 
 results = st.builds(

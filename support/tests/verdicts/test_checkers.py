@@ -68,7 +68,7 @@ def logs(draw, *, positions=True):
 @pytest.mark.parametrize("checker", EVERY, ids=str)
 def test_every_checker_is_inconclusive_without_data(checker):
     for empty in (ReadBack([]), read([], []), read([write(0, 0, 1, "fail")], [], []), read([write(0, 0, 1)])):
-        assert verdict(checker, empty).kind == "unknown"
+        assert verdict(checker, empty).kind == "inconclusive"
 
 
 @simulated
@@ -118,14 +118,14 @@ def test_a_reversed_log_is_broken_unless_its_writes_all_overlap():
     assert verdict(InOrder(), read(apart, apart)).kept
     reason = verdict(InOrder(), read(apart, apart[::-1])).reason
     assert reason.startswith("db-0: 499 confirmed writes are out of order (a-000000 after a-000499, ")
-    assert verdict(InOrder(), read(apart, apart[::-1], uncertainty=500)).kind == "unknown"
+    assert verdict(InOrder(), read(apart, apart[::-1], uncertainty=500)).kind == "inconclusive"
     assert verdict(InOrder(pipelined=True), read(apart, apart[::-1], uncertainty=500)).kind == "broken"
 
 
 def test_positions_that_run_backwards_are_broken_and_good_ones_alone_prove_nothing():
     backwards = [write(seq, seq, seq + 0.5, position=-seq) for seq in range(4)]
     assert verdict(InOrder(), read(backwards)).reason.startswith("the offsets that the store confirmed: 3")
-    assert verdict(InOrder(), read([replace(made, position=made.seq) for made in backwards])).kind == "unknown"
+    assert verdict(InOrder(), read([replace(made, position=made.seq) for made in backwards])).kind == "inconclusive"
 
 
 def fetch(at, messages, position=None):
@@ -143,9 +143,9 @@ def test_a_queue_that_delivers_backwards_is_not_kept(step):
 
     assert order(fetch(10, sent[:4]), fetch(11, sent[2:])).kept, "a rebalance repeats some"
     assert order(replace(fetch(10, sent[3:]), end=12), fetch(11, sent[:3])).kept, "fetches that overlap"
-    assert order(fetch(10, sent[::-1])).kind == "unknown"
+    assert order(fetch(10, sent[::-1])).kind == "inconclusive"
     swapped = order(fetch(10, [*sent[:4], sent[5]]), fetch(11, [sent[4]]))
-    assert swapped.kind == "unknown"
+    assert swapped.kind == "inconclusive"
     assert str(swapped).startswith("inconclusive: 1 messages were first delivered after a later one (a-000004)")
 
 
@@ -163,7 +163,7 @@ def test_a_possible_duplicate_or_redelivery_does_not_violate_the_order():
     assert verdict(InOrder(), read(later_copy, [*sent, first])).kept
     assert verdict(InOrder(), read(later_copy, sent)).kind == "broken"
     crashed = [*sent, consume(10, outcome="info")]
-    assert verdict(InOrder(), read(crashed, [*rest, first], drained=True)).kind == "unknown"
+    assert verdict(InOrder(), read(crashed, [*rest, first], drained=True)).kind == "inconclusive"
     assert verdict(InOrder(), read(crashed, [*rest, first])).kind == "broken"
     assert verdict(InOrder(), read(sent, [*rest, first], drained=True)).kind == "broken"
 
@@ -208,7 +208,7 @@ def test_a_message_may_come_again_after_its_acknowledgement_unless_that_is_final
 
 def test_a_consumer_that_may_have_taken_a_message_unrecorded_makes_its_loss_unknown():
     attempts = [write(0, 0, 1), consume(2, outcome="info")]
-    assert verdict(NothingLost(), read(attempts, [], drained=True)).kind == "unknown"
+    assert verdict(NothingLost(), read(attempts, [], drained=True)).kind == "inconclusive"
     assert verdict(NothingLost(), read(attempts, [])).kind == "broken"
 
 
@@ -245,10 +245,10 @@ def test_the_worst_verdict_decides_and_kept_requires_a_check_for_lost_writes():
         return run_checkers(read(made, *places), checkers, needed, 0)[0][1].kind
 
     assert decisive([NothingLost(), InOrder()], 3, made) == "kept"
-    assert decisive([NothingLost(), InOrder()], 4, made) == "unknown"
+    assert decisive([NothingLost(), InOrder()], 4, made) == "inconclusive"
     assert decisive([NothingLost(), InOrder()], 4, made[::-1]) == "broken"
-    assert decisive([NothingLost(), Converged()], 3, made) == "unknown"
-    assert decisive([InOrder()], 3, made) == decisive([], 3, made) == "unknown"
+    assert decisive([NothingLost(), Converged()], 3, made) == "inconclusive"
+    assert decisive([InOrder()], 3, made) == decisive([], 3, made) == "inconclusive"
 
 
 def test_a_journal_carries_keys_positions_and_what_was_consumed_and_opens_without_them():

@@ -81,8 +81,8 @@ def test_one_lost_write_breaks_the_promise_even_with_few_writes() -> None:
 
 def test_too_few_confirmed_writes_are_inconclusive() -> None:
     made = attempts(399)
-    assert verdict_of(compare_writes(made, stored(made), "db-1", fault=199.5)).kind == "unknown"
-    assert verdict_of(compare_writes([], [], "db-1")).kind == "unknown"
+    assert verdict_of(compare_writes(made, stored(made), "db-1", fault=199.5)).kind == "inconclusive"
+    assert verdict_of(compare_writes([], [], "db-1")).kind == "inconclusive"
 
 
 def test_an_indeterminate_write_that_is_stored_twice_is_a_duplicate() -> None:

@@ -76,7 +76,7 @@ def test_a_leader_that_comes_back_later_is_no_second_one() -> None:
 
 
 def test_the_result_is_inconclusive_without_member_names() -> None:
-    assert judge_overlap(find_primary_terms([ObservedAttempts(acks("", "", 0, 10), 0.0)])).kind == "unknown"
+    assert judge_overlap(find_primary_terms([ObservedAttempts(acks("", "", 0, 10), 0.0)])).kind == "inconclusive"
 
 
 def test_clocks_are_compared_by_the_fastest_round_trip() -> None:

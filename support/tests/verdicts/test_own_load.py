@@ -14,7 +14,7 @@ from holdfast.scenario.traffic.response_times import describe_lowered_rate
 from holdfast.verdicts.attempts import Attempt, measure_unobserved_time
 from holdfast.verdicts.downtime import Moment
 from holdfast.verdicts.own_load import find_self_inflicted_failures, latency_at_lowest_rate
-from holdfast.verdicts.verdict import measure
+from holdfast.verdicts.verdict import MeasurementFlaw, measure
 from support.tests.controls import customers
 from support.tests.explained import raises_explained
 from support.tests.observer.simulated import (
@@ -87,7 +87,7 @@ def test_429_lowers_the_rate_during_a_fault_and_only_while_it_lasts():
 def test_failures_that_depend_on_the_rate_are_inconclusive(capacity, planned):
     journal = simulate(LoadSheddingServer(capacity_during_fault(capacity)), 70, planned)
     for found in (verdict(journal, 1), verdict(journal, 1, Moment(FAULT, FAULT + 0.1))):
-        assert found.kind == "invalid"
+        assert (found.kind, found.flaw) == ("inconclusive", MeasurementFlaw.DISTORTED)
         assert found.reason.startswith("down for ")
         assert "most_per_second" in found.reason
     for matcher in (served.has_error_rate_at_most(0), served.has_error_rate_at_most(1)):
@@ -287,7 +287,7 @@ def test_a_result_that_was_earned_at_a_lower_rate_says_so():
 
 
 @pytest.mark.parametrize(
-    ("seconds", "every", "kind"), [(0.15, 200, "invalid"), (0.005, 200, "broken"), (0.15, 3, "broken")]
+    ("seconds", "every", "kind"), [(0.15, 200, "inconclusive"), (0.005, 200, "broken"), (0.15, 3, "broken")]
 )
 def test_a_rare_conflict_between_our_own_writes_is_not_blamed_on_the_target(seconds, every, kind):
     turns, conflict = itertools.count(1), Result("fail", "conflict", 409)

@@ -1,4 +1,4 @@
-"""From downtime bounds to verdicts: kept, broken, and the three kinds of inconclusive result."""
+"""From downtime bounds to verdicts: kept, broken, and inconclusive with its reasons."""
 
 from __future__ import annotations
 
@@ -9,8 +9,9 @@ import pytest
 
 from holdfast.verdicts.attempts import Attempt, Journal, Lateness
 from holdfast.verdicts.downtime import Downtime, Outage
-from holdfast.verdicts.verdict import MeasurementEvidence, compute_service_statistics, judge, measure
+from holdfast.verdicts.verdict import MeasurementEvidence, MeasurementFlaw, compute_service_statistics, judge, measure
 
+DISTORTED, TOO_FEW = MeasurementFlaw.DISTORTED, MeasurementFlaw.TOO_FEW_SUCCESSES
 GOOD = MeasurementEvidence(
     confirmed_before=300, confirmed_after=300, observer_lateness=Lateness(0.002), request_interval_s=0.05
 )
@@ -22,34 +23,35 @@ def away(lower: float, upper: float) -> Downtime:
 
 
 @pytest.mark.parametrize(
-    ("bounds", "evidence", "kind"),
+    ("bounds", "evidence", "kind", "flaw"),
     [
-        (away(20, 24), GOOD, "kept"),
-        (away(20, 30), GOOD, "kept"),
-        (away(20, 30.01), GOOD, "inconclusive"),
-        (away(30, 31), GOOD, "inconclusive"),
-        (away(30.01, 31), GOOD, "broken"),
-        (away(31, float("inf")), GOOD, "broken"),
-        (away(10, float("inf")), GOOD, "inconclusive"),
-        (away(20, 24), replace(GOOD, confirmed_before=199), "unknown"),
-        (away(40, 44), replace(GOOD, confirmed_before=199), "unknown"),
-        (away(20, 24), replace(GOOD, confirmed_after=199), "unknown"),
-        (away(40, 44), replace(GOOD, confirmed_after=0), "broken"),
-        (away(20, 24), replace(GOOD, observer_lateness=Lateness(0.026, 0.64)), "kept"),
-        (away(20, 29.5), replace(GOOD, observer_lateness=Lateness(0.026, 0.64)), "invalid"),
-        (away(40, 44), replace(GOOD, observer_lateness=Lateness(0.026, 0.64)), "broken"),
-        (away(30.5, 44), replace(GOOD, observer_lateness=Lateness(0.026, 0.64)), "invalid"),
-        (away(20, 24), replace(GOOD, observer_lateness=Lateness(0.501, 0.64)), "invalid"),
-        (away(40, 44), replace(GOOD, observer_lateness=Lateness(0.501, 0.64)), "invalid"),
-        (away(20, float("inf")), replace(GOOD, observer_lateness=Lateness(0.026, 0.64)), "invalid"),
-        (away(20, 24), replace(GOOD, observer_lateness=Lateness(0.025)), "kept"),
-        (away(20, 24), replace(GOOD, interrupted="the observer was restarted"), "invalid"),
-        (away(20, 24), replace(GOOD, failed_before=1), "invalid"),
-        (Downtime(0, float("inf"), [], 0), replace(GOOD, confirmed_before=0), "unknown"),
+        (away(20, 24), GOOD, "kept", None),
+        (away(20, 30), GOOD, "kept", None),
+        (away(20, 30.01), GOOD, "inconclusive", None),
+        (away(30, 31), GOOD, "inconclusive", None),
+        (away(30.01, 31), GOOD, "broken", None),
+        (away(31, float("inf")), GOOD, "broken", None),
+        (away(10, float("inf")), GOOD, "inconclusive", None),
+        (away(20, 24), replace(GOOD, confirmed_before=199), "inconclusive", TOO_FEW),
+        (away(40, 44), replace(GOOD, confirmed_before=199), "inconclusive", TOO_FEW),
+        (away(20, 24), replace(GOOD, confirmed_after=199), "inconclusive", TOO_FEW),
+        (away(40, 44), replace(GOOD, confirmed_after=0), "broken", None),
+        (away(20, 24), replace(GOOD, observer_lateness=Lateness(0.026, 0.64)), "kept", None),
+        (away(20, 29.5), replace(GOOD, observer_lateness=Lateness(0.026, 0.64)), "inconclusive", DISTORTED),
+        (away(40, 44), replace(GOOD, observer_lateness=Lateness(0.026, 0.64)), "broken", None),
+        (away(30.5, 44), replace(GOOD, observer_lateness=Lateness(0.026, 0.64)), "inconclusive", DISTORTED),
+        (away(20, 24), replace(GOOD, observer_lateness=Lateness(0.501, 0.64)), "inconclusive", DISTORTED),
+        (away(40, 44), replace(GOOD, observer_lateness=Lateness(0.501, 0.64)), "inconclusive", DISTORTED),
+        (away(20, float("inf")), replace(GOOD, observer_lateness=Lateness(0.026, 0.64)), "inconclusive", DISTORTED),
+        (away(20, 24), replace(GOOD, observer_lateness=Lateness(0.025)), "kept", None),
+        (away(20, 24), replace(GOOD, interrupted="the observer was restarted"), "inconclusive", DISTORTED),
+        (away(20, 24), replace(GOOD, failed_before=1), "inconclusive", DISTORTED),
+        (Downtime(0, float("inf"), [], 0), replace(GOOD, confirmed_before=0), "inconclusive", TOO_FEW),
     ],
 )
-def test_bounds_and_evidence_decide_the_verdict(bounds: Downtime, evidence: MeasurementEvidence, kind: str) -> None:
-    assert judge(bounds, 30, evidence).kind == kind
+def test_bounds_and_evidence_decide_the_verdict(bounds, evidence, kind, flaw):
+    verdict = judge(bounds, 30, evidence)
+    assert (verdict.kind, verdict.flaw) == (kind, flaw)
 
 
 def test_a_verdict_states_the_downtime_and_the_limit() -> None:
@@ -90,7 +92,7 @@ def test_downtime_is_measured_from_journal_lines() -> None:
 def test_failures_before_the_fault_are_reported_except_during_the_warm_up() -> None:
     found = journal(lines(cold=3))
     verdict = measure(found, "sale", 14.9).judge(6.0)
-    assert (verdict.kind, verdict.reason) == ("invalid", "1 requests had already failed before the fault: busy")
+    assert (verdict.flaw, verdict.reason) == (DISTORTED, "1 requests had already failed before the fault: busy")
     found.warm_up_ended_at = 0.2  # the attempt after the one that failed
     measured = measure(found, "sale", 14.9)
     assert measured.judge(6.0).kept
@@ -99,15 +101,16 @@ def test_failures_before_the_fault_are_reported_except_during_the_warm_up() -> N
 
 
 @pytest.mark.parametrize(
-    ("late", "limit", "kind"), [(0.03, 6.0, "kept"), (0.03, 5.05, "invalid"), (0.6, 60.0, "invalid")]
+    ("late", "limit", "flaw"), [(0.03, 6.0, None), (0.03, 5.05, DISTORTED), (0.6, 60.0, DISTORTED)]
 )
-def test_lateness_is_invalid_when_it_could_matter_or_is_great(late: float, limit: float, kind: str) -> None:
-    assert measure(journal(lines(late=late)), "sale", 14.9).judge(limit).kind == kind
+def test_lateness_is_invalid_when_it_could_matter_or_is_great(late, limit, flaw):
+    verdict = measure(journal(lines(late=late)), "sale", 14.9).judge(limit)
+    assert (verdict.kept, verdict.flaw) == (flaw is None, flaw)
 
 
 def test_an_observer_that_was_lost_is_invalid() -> None:
     verdict = measure(journal(lines(end="the observer was restarted")), "sale", 14.9).judge(6.0)
-    assert verdict.kind == "invalid"
+    assert verdict.flaw is DISTORTED
     assert "restarted" in verdict.reason
 
 

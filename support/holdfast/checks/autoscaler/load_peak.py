@@ -299,7 +299,7 @@ def _describe_load_errors(load_peak: LoadPeak) -> str:
     if load_peak.result is None:
         raise Unknown("the load generator reported no result")
     verdict = load_peak.result.judge()
-    if verdict.kind not in ("kept", "broken"):
+    if verdict.kind == "inconclusive":
         obstacles = "; ".join(scaling_problems(load_peak.samples_under_load))
         raise Unknown(f"the load test is not usable: {verdict}; {obstacles}".rstrip("; "))
     errors = sorted({attempt.error for attempt in load_peak.result.attempts if not attempt.ok})

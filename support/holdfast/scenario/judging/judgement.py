@@ -27,12 +27,11 @@ from holdfast.scenario.traffic.results import ReportedOutages
 from holdfast.verdicts.attempts import Attempt
 from holdfast.verdicts.downtime import Moment, longest_gap
 from holdfast.verdicts.recovery_budget import NOT_DERIVED, RecoveryBudget
-from holdfast.verdicts.verdict import Measurement, Verdict
+from holdfast.verdicts.verdict import Measurement, MeasurementFlaw, Verdict
 
 ReportRow = tuple[str, str]  # a row of the report's table: name and value
 
-# One broken endpoint breaks the promise, whatever the others show. Short of that, a good one must not hide a doubt.
-_WORST_FIRST = ("broken", "invalid", "unknown", "inconclusive", "kept")
+_WORST_FLAW_FIRST = (MeasurementFlaw.DISTORTED, MeasurementFlaw.TOO_FEW_SUCCESSES, None)
 
 
 @dataclass(frozen=True, slots=True)
@@ -111,7 +110,8 @@ class DowntimeJudgement:
         """Attach the figures to the step that checked the downtime, and return the outage periods that they cover."""
         final = self
         if self.traffic.step_results.invalid and final.worst.valid:
-            invalid = Verdict("invalid", "a later check showed that the test traffic was not a valid measurement")
+            reason = "a later check showed that the test traffic was not a valid measurement"
+            invalid = Verdict("inconclusive", reason, MeasurementFlaw.DISTORTED)
             final = replace(final, endpoints=[replace(endpoint, verdict=invalid) for endpoint in final.endpoints])
         with self.step.attaching():
             return _publish(final)
@@ -128,10 +128,10 @@ def verdict_of(endpoints: Sequence[MeasuredEndpoint]) -> Verdict:
 def worst_first(endpoints: Sequence[MeasuredEndpoint]) -> list[MeasuredEndpoint]:
     """Sort the endpoints with the worst verdict first. Among equals: unrecovered first, then the longest downtime."""
 
-    def rank(endpoint: MeasuredEndpoint) -> tuple[int, bool, float]:
+    def rank(endpoint: MeasuredEndpoint) -> tuple[int, int, bool, float]:
         bounds = endpoint.measurement.bounds
         deciding_bound = bounds.lower if endpoint.verdict.kind == "broken" else bounds.upper
-        return _WORST_FIRST.index(endpoint.verdict.kind), bounds.recovered, -deciding_bound
+        return endpoint.verdict.rank, _WORST_FLAW_FIRST.index(endpoint.verdict.flaw), bounds.recovered, -deciding_bound
 
     return sorted(endpoints, key=rank)
 
@@ -150,7 +150,7 @@ class MeasuredEndpoint:
     @property
     def valid(self) -> bool:
         """Whether the measurement is good enough for its bounds to be shown."""
-        return self.verdict.kind not in ("invalid", "unknown")
+        return self.verdict.flaw is None
 
     @property
     def streak(self) -> tuple[int, float]:

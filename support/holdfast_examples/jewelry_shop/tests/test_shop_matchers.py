@@ -324,10 +324,9 @@ def test_matcher_rejects_a_wrong_value_and_names_the_cause(name: str, index: int
     assert words in mismatch(case.matcher, value)
 
 
-@pytest.mark.parametrize("kind", ["unknown", "inconclusive", "invalid"])
-def test_an_inconclusive_measurement_neither_passes_nor_fails(kind: Any) -> None:
+def test_an_inconclusive_measurement_neither_passes_nor_fails() -> None:
     with pytest.raises(Unknown):
-        keeps_the_promise("x").matches(ExplainedVerdict(Verdict(kind, "only 12 of 200")))
+        keeps_the_promise("x").matches(ExplainedVerdict(Verdict("inconclusive", "only 12 of 200")))
 
 
 def test_too_few_confirmed_writes_are_inconclusive() -> None:
