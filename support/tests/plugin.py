@@ -17,8 +17,8 @@ from support.tests import marks
 # Starting a program as another user forks. gRPC would start threads in that child, which can crash it before the exec.
 os.environ.setdefault("GRPC_ENABLE_FORK_SUPPORT", "0")
 
-# Libraries try these and work without them: matplotlib lists fonts, and the module `platform` describes the machine.
-_OPTIONAL_PROGRAMS = ("fc-list", "system_profiler", "file", "uname")
+# The module `platform` tries these to describe the machine, and works without them.
+_OPTIONAL_PROGRAMS = ("file", "uname")
 _MISSING_MARK = """This test starts {program}, but has no mark that keeps it out of .ci/test. Add one:
   @pytest.mark.servers  for a real server, a system program or root
   @pytest.mark.process  for a new Python interpreter or a shell script

@@ -19,8 +19,6 @@ from holdfast.checks.autoscaler.autoscaler import PodMetrics
 from holdfast.checks.autoscaler.samples import ScalingSample
 from holdfast.checks.autoscaler.scaling import ScalingSettings
 from holdfast.observer.load import LoadPlan, LoadResult, parse_load_log
-from holdfast.report.charts import FAIL, OK, ChartPoint, ChartSeries
-from holdfast.report.growth_chart import GrowthChart, ReplicaPoint, growth_chart
 from holdfast.scenario.platform.workloads import Pod, WorkloadState
 from holdfast.verdicts.attempts import Attempt
 from support.tests.fakes.shop_profile import SHOP
@@ -351,20 +349,6 @@ def test_latency_counts_from_the_scheduled_start_and_failures_name_pods() -> Non
     ]
     assert summary.failures[0].at == 15.0
     assert summary.not_listening == ["e"]
-
-
-def test_the_chart_shows_load_replicas_and_latency() -> None:
-    points = [ChartPoint(at / 2, OK if at % 9 else FAIL, 0.02) for at in range(-10, 100)]
-    chart = GrowthChart(
-        "A rush <of> customers", [ChartSeries("customers", points), ChartSeries("the rush", points[20:80])],
-        [ReplicaPoint(0, 3, 3), ReplicaPoint(20, 5, 4, 5), ReplicaPoint(40, 3, 3, 3)],
-        3, 5, 30, 2, {40: "smallest size again"},
-    )  # fmt: skip
-    svg = growth_chart(chart)
-    for text in ("A rush &lt;of&gt; customers", "desired", "serving", "not answered", "smallest size again"):
-        assert text in svg
-    assert "#3b6fd4" not in svg.partition("</style>")[2]  # every ink has its dark counterpart
-    assert len(svg) < 200_000  # bytes: kept with every scenario
 
 
 @pytest.mark.parametrize("way", ["scaleUp", "scaleDown"])

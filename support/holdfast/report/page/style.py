@@ -1,6 +1,6 @@
 """The first page's CSS, for wide and narrow screens, light and dark mode, and print."""
 
-from holdfast.report.timeline.svg import DARK_COLOURS, LIGHT_COLOURS, TIMELINE_STYLE
+from holdfast.report.timeline.canvas import DARK_COLOURS, LIGHT_COLOURS, TIMELINE_STYLE
 
 _COLOURS = f"""#first{{{LIGHT_COLOURS}}}
 @media screen and (prefers-color-scheme:dark){{#first{{{DARK_COLOURS};color-scheme:dark}}}}"""

@@ -77,6 +77,26 @@ class FaultTimeline:
         return [*lines, *self.notes]
 
 
+class ReplicaCounts(NamedTuple):
+    """An autoscaled workload's replicas at one moment."""
+
+    at: float
+    desired: int
+    ready: int
+    needed: int | None  # by the measured usage; None without metrics
+
+
+@dataclass(frozen=True, slots=True)
+class AutoscalingTimeline:
+    """The requests and replicas during a load spike. Times count from the start of the spike."""
+
+    lanes: Sequence[RequestLane]
+    replicas: Sequence[ReplicaCounts]
+    min_replicas: int
+    max_replicas: int
+    events: Sequence[TimelineEvent]
+
+
 def format_offset(seconds: float) -> str:
     """Format a time on the axis, such as "7.5 s" or "12 min 30 s"."""
     if abs(seconds) < 300:

@@ -2,76 +2,36 @@
 # behave registers steps through decorators without annotations.
 # mypy: disable-error-code="untyped-decorator"
 
-import math
 from datetime import UTC, datetime
 from typing import Any
 
 from behave import given, then, when
 
 from holdfast.report.attach import attach_all, attach_measurements, attach_svg, attach_text
-from holdfast.report.charts import (
-    FAIL,
-    INFO,
-    OK,
-    ChartInterval,
-    ChartOutage,
-    ChartPoint,
-    ChartSeries,
-    FailoverChart,
-    failover_chart,
-)
 from holdfast.report.diagnostics import collect_diagnostics
 from holdfast.report.metrics import LatencyStats
 from holdfast.report.outages import PublishedOutage
-from holdfast.verdicts.downtime import format_downtime
-
-RATES = {
-    "reads at the entrance": 20,
-    "sales at the entrance": 20,
-    "direct writes": 20,
-    "cache": 10,
-}  # attempts a second
-ENDS = {"reads at the entrance": 1.6, "sales at the entrance": 21.9, "direct writes": 21.6, "cache": 0.0}
+from holdfast.report.timeline.model import DowntimeSpan, FaultTimeline, RequestBucket, RequestLane, TimelineEvent
+from holdfast.report.timeline.svg import draw_timeline
 
 
-def points(name: str, until: float) -> list[ChartPoint]:
-    """Attempts from 15 s before the fault to 45 s after it, failing until the given second, the same every time."""
-    made = []
-    for number in range(60 * RATES[name]):
-        t = -15 + number / RATES[name]
-        wave = 0.012 * (1.6 + math.sin(number * 1.7) + 0.5 * math.sin(number * 0.37))
-        outcome = OK if not 0.3 < t < until else INFO if number % 17 == 0 else FAIL
-        made.append(ChartPoint(t, outcome, wave if outcome == OK else 2.0))
-    return made
-
-
-def chart(until: float) -> FailoverChart:
+def chart(until: float) -> str:
     """The picture of an outage that ends at the given second."""
-    ends = {name: min(end, until) if name.startswith("reads") else until if end else 0 for name, end in ENDS.items()}
-    return FailoverChart(
-        title=f"Sales stood still for {until - 0.45:.1f} to {until + 0.2:.1f} s; promised are at most 30 s",
-        series=[ChartSeries(name, points(name, end)) for name, end in ends.items()],
-        fault="holdfast-2 loses power",
-        fault_until=40.0,
-        bounds=[
-            ChartOutage(
-                "away",
-                ChartInterval(0.35, until - 0.1),
-                ChartInterval(-0.1, until + 0.1),
-                format_downtime(until - 0.45, until + 0.2),
-            )
-        ],
-        limit=30,
-        allowed_by_settings=29,
-        leader_before="jewelry-shop-db-0 on holdfast-2",
-        leader_after="jewelry-shop-db-2 on holdfast-3",
-        marks=[(until - 1.4, "jewelry-shop-db-2 takes over"), (40, "power is back")],
+    buckets = []
+    for second in range(-15, 45):
+        failed = 20 if 0 <= second < until else 0
+        buckets.append(RequestBucket(second, 20 - failed, failed, 0, 2.0 if failed else 0.02))
+    timeline = FaultTimeline(
+        [RequestLane("sales at the entrance", 1.0, buckets)],
+        [TimelineEvent(0, "fault", "power cut")],
+        [DowntimeSpan(f"Down: {until:.1f} s", 0, until)],
     )
+    return draw_timeline(timeline, standalone=True)
 
 
 def figures(until: float) -> None:
     """Attaches the chart's figures with what they depend on."""
-    attach_svg("what the shoppers saw", failover_chart(chart(until)))
+    attach_svg("what the shoppers saw", chart(until))
     PublishedOutage("sales at the entrance", until - 0.45, until + 0.2, 30, tried=900).attach()
     LatencyStats("sales at the entrance", "in normal operation", 15.0, 0, {30: 290, 90: 10}).attach()
     rows = [
