@@ -44,7 +44,6 @@ from holdfast.scenario.platform.store_abilities import (
     ReportsPartitionRisks,
     VerifiesGuesses,
 )
-from holdfast.scenario.platform.store_compat import BaseStoreDefaults, add_released_defaults, former_method
 from holdfast.scenario.platform.store_workload import StoreWorkload
 from holdfast.scenario.platform.workloads import Pod
 from holdfast.scenario.traffic import Traffic
@@ -246,8 +245,7 @@ class BaseStore(StoreWorkload, ABC):
     def promises_at_risk(self) -> Mapping[Stops, str]:
         """The promises to list as at risk for a finding that names none itself.
 
-        The key is the action that the finding makes unsafe. The value is one string, such as "QU-101, QU-103", because
-        existing plugins read and extend it.
+        The key is the action that the finding makes unsafe. The value lists ids, such as "QU-101, QU-103".
         """
         entry = self.entry
         if entry.noun == QUEUE and entry.all_promises:
@@ -345,7 +343,6 @@ def no_primary_skip(name: str) -> Skipped:
     return Skipped(f"the {name} has no primary: every member accepts writes")
 
 
-@former_method(BaseStore, "begin_writing")
 def begin_writing(store: BaseStore) -> Traffic:
     """Start the store's writers. Raise Refusal if it has too little space or too few free connections for them."""
     require_test_data_allowed(store)
@@ -354,7 +351,6 @@ def begin_writing(store: BaseStore) -> Traffic:
         return store.write()
 
 
-@former_method(BaseStore, "start_beside")
 def start_member_writer(store: BaseStore, traffic: Traffic, pod: Pod, probe: ProbeSpec) -> str:
     """Start the writer that `probe` describes on the same node as `pod`, and return the writer's name.
 
@@ -371,7 +367,6 @@ def start_member_writer(store: BaseStore, traffic: Traffic, pod: Pod, probe: Pro
     return probe.name
 
 
-@former_method(BaseStore, "start_reader")
 def start_consumer(store: BaseStore, traffic: Traffic, probe: ProbeSpec) -> str:
     """Start the queue consumer that `probe` describes in the observer pod, and return the consumer's name.
 
@@ -400,7 +395,6 @@ def read_member(store: BaseStore, pod: Pod, traffic: Traffic) -> Iterable[Stored
     return store.stored(pod, traffic)
 
 
-@former_method(BaseStore, "missed_ways")
 def unmeasured_endpoints(store: BaseStore) -> list[Finding]:
     """Return a finding for each endpoint of the store that its manifests define but the profile does not list."""
     try:
@@ -409,7 +403,6 @@ def unmeasured_endpoints(store: BaseStore) -> list[Finding]:
         return []
 
 
-@former_method(BaseStore, "data_folder")
 def main_data_folder(store: BaseStore, pod: Pod) -> str:
     """Return a member's main data directory, or "" if the server does not reveal it."""
     folders = store._known_data_folders(pod)
@@ -445,6 +438,3 @@ def _verify_guess(store: BaseStore, guess: Finding) -> Sequence[Finding]:
         return store.verify_guess(guess)
     # A guess must not fail a check, because `risks` has read the live settings.
     return [guess] if guess.rule.stops is Stops.NOTHING else []
-
-
-add_released_defaults(BaseStore, BaseStoreDefaults)

@@ -16,7 +16,6 @@ from holdfast.faults.base import Fault
 from holdfast.scenario.guards.safety import MEMBER_QUERY_TIMEOUT_S
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.store_abilities import EstimatesTakeover, ReportsSynchronousReplicas, SwitchesOver
-from holdfast.scenario.platform.store_compat import LedStoreDefaults, add_released_defaults
 from holdfast.scenario.platform.workloads import Pod
 from holdfast.scenario.world import World
 from holdfast.verdicts.checkers import EXACTLY_ONCE
@@ -149,6 +148,3 @@ def switchover_fault(store: LedStore, leader: Pod, candidate: str, *, awaited: b
     if not isinstance(store, SwitchesOver):
         raise Unknown(f"holdfast cannot ask {the(store.name)} for a switchover")
     return store.switchover(leader, candidate, awaited=awaited)
-
-
-add_released_defaults(LedStore, LedStoreDefaults)

@@ -4,22 +4,15 @@ from __future__ import annotations
 
 import copy
 import re
-from itertools import chain
 
 import pytest
 
 from holdfast.base.errors import Broken, explanation_of
 from holdfast.base.explanation import Explanation
 from holdfast.base.paths import shipped_dir
-from holdfast.discovery import namespace
-from holdfast.discovery.workload import workloads
 from holdfast.findings import tried
 from holdfast.plugin.discovery import Rule, Stops, rules
 from holdfast.scenario.judging.blame import is_cited
-from holdfast.stores.kafka.settings import MIN_ISR, OFFSETS, UNCLEAN, KafkaSettings, Topic
-from holdfast.stores.mongodb.durability import Durability
-from holdfast.stores.rabbitmq.queues import Queue
-from holdfast.stores.redis.configuration import RedisStartupConfig
 from support.tests.discovery import arrangements as made
 from support.tests.discovery import test_changes
 from support.tests.discovery.test_changes import HELM, _chosen, kept  # noqa: F401 (a fixture)
@@ -99,35 +92,3 @@ def test_a_plugins_plain_message_cites_a_finding_by_its_text(message):
     explanation = explanation_of(AssertionError(message.format(finding)))
     assert is_cited(finding, explanation)
     assert not is_cited(rules.OTHER.found("the disk is full"), explanation)
-
-
-def codes(*groups):
-    return [finding.code.partition("-")[2] for finding in chain(*groups)]
-
-
-def test_kafka_settings_keep_their_released_methods():
-    settings = KafkaSettings([Topic("jobs", [1], {MIN_ISR: "1", UNCLEAN: "false"})], "0", {}, {OFFSETS: 1}, [], 1, [1])
-    assert codes(settings.risks(), settings.no_copy()) == ["one-replica", "acks", "one-replica"]
-    assert codes(settings.stops_writes(), settings.stops_readers()) == ["controller-quorum", "offsets-replicas"]
-    assert codes(settings.unseen()) == ["not-visible"]
-
-
-def test_mongodb_durability_keeps_its_released_methods():
-    config = {"members": [{"host": "a"}, {"host": "b"}]}
-    weak = Durability(config, {"ok": 1}, {"w": 1})
-    assert codes(weak.losses(), weak.stalls()) == ["weak-write-concern", "no-election"]
-    assert codes(Durability(config, {"ok": 1}, {"w": "majority"}).weak_default()) == ["weak-default"]
-
-
-def test_a_rabbitmq_queue_keeps_its_released_methods():
-    queue = Queue({"name": "a", "vhost": "/", "durable": False, "message_bytes": 1, "arguments": {"x-max-length": 1}})
-    assert codes(queue.uncopied(), queue.dropping(exchanges=())) == ["no-copy", "drops-oldest"]
-    assert codes(queue.unwritten(persistent=True), queue.endangered()) == ["transient-queue", "transient-queue"]
-
-
-def test_a_redis_configuration_keeps_its_released_methods():
-    api = made.website(command=["redis-server", "--maxmemory", "1gb", "--maxmemory-policy", "allkeys-lru"])
-    (workload,) = workloads(namespace.read_namespace(api.cluster(), made.NS))
-    configuration = RedisStartupConfig(workload, workload.containers[0])
-    assert codes(configuration.risks(endangered="A, B")) == ["no-aof", "evicts"]
-    assert codes(configuration.split_risks()) == ["writes-without-replica"]

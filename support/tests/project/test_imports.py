@@ -115,7 +115,7 @@ def _kinds(files: Files) -> list[Name]:
 
 @cache
 def _imports(path: str, text: str) -> list[Name]:
-    """Return a file's imports as paths, including those inside functions and under TYPE_CHECKING."""
+    """Return a file's imports as paths, including those inside functions, under TYPE_CHECKING and by name."""
 
     def below(node: ast.AST) -> Iterator[str]:
         for child in ast.iter_child_nodes(node):
@@ -127,7 +127,8 @@ def _imports(path: str, text: str) -> list[Name]:
             elif not isinstance(child, ast.expr):
                 yield from below(child)
 
-    return [Name(*name.split(".")) for name in below(ast.parse(text))]
+    by_name = re.findall(r'import_module\(\s*"([\w.]+)"', text)
+    return [Name(*name.split(".")) for name in (*below(ast.parse(text)), *by_name)]
 
 
 def _edges(files: Files, folder: str) -> Iterator[tuple[Name, Name]]:
@@ -284,6 +285,7 @@ _BREACHES: list[tuple[Rule, str, str]] = [
     (library_in_the_agent, "holdfast/observer/agent/new.py", "from holdfast.base import errors"),
     (impure_verdicts, "holdfast/verdicts/new.py", "import time"),
     (cycles, "holdfast/stores/redis/new.py", "if TYPE_CHECKING:\n    from . import kind"),
+    (cycles, "holdfast/stores/redis/new.py", 'def late():\n    return import_module("holdfast.stores.redis.kind")'),
     (cycles, "holdfast_examples/svetu/binding/settings.py", "if TYPE_CHECKING:\n    from . import system"),
     (internals_in_examples, "holdfast_examples/svetu/binding/new.py", "from holdfast.base.errors import Unknown"),
     (internals_in_examples, "holdfast_examples/common/binding/new.py", "from holdfast import kube"),

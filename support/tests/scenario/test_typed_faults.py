@@ -20,7 +20,7 @@ from holdfast.faults.pods import PodDeleted
 from holdfast.runner.vocabulary import phrases_by_type
 from holdfast.scenario.injection import lost_nodes
 from holdfast.scenario.injection.hits import Whom
-from holdfast.scenario.injection.victim import LOSS_BY, LOSSES, Victim, incident_action
+from holdfast.scenario.injection.victim import Victim, incident_action
 from holdfast.scenario.platform.workloads import Pod, PodLoss, Workload
 
 POD = Pod("db-0", "uid", "10.0.0.1", "node-1", True, "", {}, 0, False, "")
@@ -83,7 +83,7 @@ def test_the_words_reach_an_override_as_a_member_that_acts_as_the_old_string(
     assert isinstance(world.incident, fault_class)
     assert received is loss
     assert received in {old_string}
-    assert f"{received}" == LOSSES[words] == LOSS_BY[loss.means] == old_string
+    assert f"{received}" == old_string
 
 
 @pytest.mark.usefixtures("incident")

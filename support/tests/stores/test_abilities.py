@@ -1,4 +1,4 @@
-"""A store has only the abilities that it implements, and plugins of earlier releases keep their defaults."""
+"""A store has only the abilities that it implements."""
 
 from __future__ import annotations
 
@@ -6,19 +6,18 @@ from unittest.mock import MagicMock
 
 import pytest
 
-from holdfast.base.errors import Skipped, Unknown
-from holdfast.failover import base_store, led_store
+from holdfast.base.errors import Unknown
+from holdfast.failover.base_store import start_consumer, start_member_writer
+from holdfast.failover.led_store import switchover_fault
 from holdfast.failover.store import Store
 from holdfast.findings import rules
 from holdfast.findings.finding import Stops
 from holdfast.scenario.platform import store_abilities
 from holdfast.scenario.platform.store_abilities import ReportsPartitionRisks, SwitchesOver
-from holdfast.scenario.platform.store_compat import Ability
 from holdfast.scenario.traffic import Traffic
-from holdfast.verdicts.recovery_budget import NOT_DERIVED
 from support.tests.explained import raises_explained
 
-ABILITIES = [member for member in vars(store_abilities).values() if Ability in getattr(member, "__bases__", ())]
+ABILITIES = [member for member in vars(store_abilities).values() if getattr(member, "_is_runtime_protocol", False)]
 
 
 class Minimal(Store):
@@ -51,7 +50,7 @@ def test_a_store_may_list_its_abilities():
 
     store = make(Listed)
     assert abilities_of(store) == [SwitchesOver]
-    assert led_store.switchover_fault(store, "db-0", "db-1", awaited=True) == ("db-0", "db-1", True)
+    assert switchover_fault(store, "db-0", "db-1", awaited=True) == ("db-0", "db-1", True)
     assert isinstance(store, Listed)
     assert not isinstance(make(Minimal), Listed)
 
@@ -60,76 +59,29 @@ def test_listing_an_ability_does_not_provide_it():
     class Listed(Minimal, SwitchesOver):
         pass
 
+    with pytest.raises(TypeError, match="switchover"):
+        make(Listed)
     with raises_explained(Unknown, headline="switchover"):
-        led_store.switchover_fault(make(Listed), "db-0", "", awaited=False)
+        switchover_fault(make(Minimal), "db-0", "", awaited=False)
 
 
-def test_an_override_written_for_an_earlier_release_is_called_and_may_call_super():
-    class Released(Minimal):
+def test_an_ability_is_used_although_the_store_does_not_list_it():
+    class Unlisted(Minimal):
         def split_risks(self):
-            return [*super().split_risks(), "no quorum"]
+            return ["no quorum"]
 
-    store = make(Released)
+    store = make(Unlisted)
     assert abilities_of(store) == [ReportsPartitionRisks]
     (finding,) = store.findings(None, Stops.PARTITION)
     assert (finding.code, finding.text) == (rules.SPLIT_BRAIN.code, "no quorum")
     assert make(Minimal).findings(None, Stops.PARTITION) == []
 
 
-@pytest.mark.parametrize(
-    ("method", "arguments", "result"),
-    [
-        ("await_worst_moment", [], None),
-        ("demand_evictable", [[]], None),
-        ("demand_restartable", [], None),
-        ("demand_switchable", [], None),
-        ("failover_blocked", [], ""),
-        ("failover_report", [30], ((), ())),
-        ("missed_ways", [], []),
-        ("other_risks", [], ()),
-        ("read_places", [None], ()),
-        ("remove_own_data", [], ""),
-        ("synchronous", [], []),
-        ("takeover", [], NOT_DERIVED),
-        ("why_down", [], ()),
-        ("why_lost", [[]], ()),
-    ],
-)
-def test_a_default_method_of_an_earlier_release_can_still_be_called(method, arguments, result):
-    store = make(Minimal)
-    assert getattr(store, method)(*arguments) == result
-    assert getattr(Store, method)(store, *arguments) == result
-
-
-def test_default_methods_of_earlier_releases_still_raise():
-    store = make(Minimal)
-    with pytest.raises(Skipped):
-        store.write_beside(None, None)
-    with pytest.raises(Skipped):
-        store.read_beside(None)
-    with pytest.raises(Unknown):
-        store.switchover(leader=None, candidate="", awaited=True)
-    with pytest.raises(NotImplementedError):
-        store.stored(MagicMock(), MagicMock())
-
-
-def test_an_override_of_a_former_method_replaces_the_function():
-    class Released(Minimal):
-        def data_folders(self, pod):
-            return ["/data"]
-
-        def data_folder(self, pod):
-            return super().data_folder(pod) + "/main"
-
-    assert base_store.main_data_folder(make(Released), MagicMock()) == "/data/main"
-    assert base_store.main_data_folder(make(Minimal), MagicMock()) == ""
-
-
-def test_the_former_methods_still_start_probes():
+def test_further_clients_join_the_running_traffic():
     store = make(Minimal)
     traffic = Traffic(MagicMock(), "ledger", "direct")
-    writer = store.start_beside(traffic, pod=MagicMock(), probe=MagicMock())
-    consumer = store.start_reader(traffic, MagicMock())
+    writer = start_member_writer(store, traffic, pod=MagicMock(), probe=MagicMock())
+    consumer = start_consumer(store, traffic, MagicMock())
     assert writer in traffic.writers
     assert list(traffic.specification.consumers) == [consumer]
     assert len(traffic.running_probes.extra_runs) == 2

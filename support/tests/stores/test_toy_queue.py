@@ -12,7 +12,7 @@ import yaml
 from holdfast.base.errors import Refusal, Skipped, Unknown
 from holdfast.base.limits import Limits
 from holdfast.failover import failover, ledger
-from holdfast.failover.base_store import BaseStore, ReadPlace
+from holdfast.failover.base_store import ReadPlace
 from holdfast.failover.led_store import Leadership
 from holdfast.failover.store import Kind, PartitionedStore
 from holdfast.findings.finding import Stops
@@ -189,7 +189,7 @@ def test_faults_aim_at_the_first_partition_and_guards_at_the_leaders_of_all():
         ({"noun": "web"}, {}, "not a profile key"),
         ({"has_leader": True}, {}, "derive Other from Store"),
         ({"has_leader": property(bool)}, {}, "set `leaderless` to a BaseStore"),
-        ({}, {"read_places": BaseStore.read_places}, "`stored` or `read_places`"),
+        ({}, {"read_places": None}, "`stored` or `read_places`"),
     ],
 )
 def test_an_inconsistent_kind_definition_is_rejected(toy, section, store, remedy):

@@ -245,8 +245,3 @@ def merge_victims(victims: Iterable[Victim]) -> list[Victim]:
             store_noun=victim.store_noun or earlier.store_noun,
         )
     return list(by_name.values())
-
-
-# Compatibility: tables that plugins of earlier releases import.
-LOSSES = {CRASHES: PodLoss.CRASH, KILLED_WITHOUT_WARNING: PodLoss.KILL, SHUT_DOWN: PodLoss.SHUTDOWN}
-LOSS_BY = {loss.means: loss for loss in PodLoss}

@@ -18,7 +18,6 @@ from typing import Protocol, runtime_checkable
 
 from holdfast.faults.base import Fault
 from holdfast.findings.finding import Finding
-from holdfast.scenario.platform.store_compat import Ability
 from holdfast.scenario.platform.workloads import Pod
 from holdfast.scenario.traffic import Traffic
 from holdfast.verdicts.ledger import LedgerVerdict, StoredRow
@@ -28,7 +27,7 @@ from holdfast.verdicts.recovery_budget import RecoveryBudget
 
 
 @runtime_checkable
-class ReadsMembers(Ability, Protocol):
+class ReadsMembers(Protocol):
     """A store in which every member holds all writes."""
 
     @abstractmethod
@@ -37,7 +36,7 @@ class ReadsMembers(Ability, Protocol):
 
 
 @runtime_checkable
-class ReadsPlaces(Ability, Protocol):
+class ReadsPlaces(Protocol):
     """A store whose writes are read from a queue, a topic or an address instead of from each member."""
 
     @abstractmethod
@@ -52,7 +51,7 @@ class ReadsPlaces(Ability, Protocol):
 
 
 @runtime_checkable
-class WritesToMember(Ability, Protocol):
+class WritesToMember(Protocol):
     """A store with a writer that stays connected to one member. Network partitions are skipped without it."""
 
     @abstractmethod
@@ -64,7 +63,7 @@ class WritesToMember(Ability, Protocol):
 
 
 @runtime_checkable
-class ConsumesMessages(Ability, Protocol):
+class ConsumesMessages(Protocol):
     """A queue with a consumer. Scenarios that need consumers are skipped without it."""
 
     @abstractmethod
@@ -76,7 +75,7 @@ class ConsumesMessages(Ability, Protocol):
 
 
 @runtime_checkable
-class ReportsConnectionLimits(Ability, Protocol):
+class ReportsConnectionLimits(Protocol):
     """A store whose servers limit connections. holdfast's writers then stay well below those limits."""
 
     @abstractmethod
@@ -85,7 +84,7 @@ class ReportsConnectionLimits(Ability, Protocol):
 
 
 @runtime_checkable
-class RemovesTestData(Ability, Protocol):
+class RemovesTestData(Protocol):
     """A store in which `holdfast uninstall` can remove the data of killed runs."""
 
     @abstractmethod
@@ -100,7 +99,7 @@ class RemovesTestData(Ability, Protocol):
 
 
 @runtime_checkable
-class SwitchesOver(Ability, Protocol):
+class SwitchesOver(Protocol):
     """A store whose primary can be asked to hand over. Its section sets `switchover`, too."""
 
     @abstractmethod
@@ -113,7 +112,7 @@ class SwitchesOver(Ability, Protocol):
 
 
 @runtime_checkable
-class ReportsSynchronousReplicas(Ability, Protocol):
+class ReportsSynchronousReplicas(Protocol):
     """A store in which only the replicas that the primary waits for may take over."""
 
     @abstractmethod
@@ -122,7 +121,7 @@ class ReportsSynchronousReplicas(Ability, Protocol):
 
 
 @runtime_checkable
-class EstimatesTakeover(Ability, Protocol):
+class EstimatesTakeover(Protocol):
     """A store whose settings determine how long it takes to replace an unresponsive primary."""
 
     @abstractmethod
@@ -131,7 +130,7 @@ class EstimatesTakeover(Ability, Protocol):
 
 
 @runtime_checkable
-class AwaitsWorstMoment(Ability, Protocol):
+class AwaitsWorstMoment(Protocol):
     """A store whose takeover time depends on when the primary freezes, such as just after it renewed a lease."""
 
     @abstractmethod
@@ -145,7 +144,7 @@ class AwaitsWorstMoment(Ability, Protocol):
 
 
 @runtime_checkable
-class ReportsPartitionRisks(Ability, Protocol):
+class ReportsPartitionRisks(Protocol):
     """A store with settings that lose confirmed writes only when the primary is cut off from its replicas."""
 
     @abstractmethod
@@ -157,7 +156,7 @@ class ReportsPartitionRisks(Ability, Protocol):
 
 
 @runtime_checkable
-class ReportsOtherRisks(Ability, Protocol):
+class ReportsOtherRisks(Protocol):
     """A store with settings that endanger a promise without making any fault unsafe."""
 
     @abstractmethod
@@ -166,7 +165,7 @@ class ReportsOtherRisks(Ability, Protocol):
 
 
 @runtime_checkable
-class ReportsBlockedFailover(Ability, Protocol):
+class ReportsBlockedFailover(Protocol):
     """A store whose failover can be paused. No fault hits it during a pause."""
 
     @abstractmethod
@@ -175,7 +174,7 @@ class ReportsBlockedFailover(Ability, Protocol):
 
 
 @runtime_checkable
-class VerifiesGuesses(Ability, Protocol):
+class VerifiesGuesses(Protocol):
     """A store whose servers can confirm what discovery has only guessed from the manifests.
 
     Without this ability, a guess that would fail a check is dropped, because `risks` has read the live settings.
@@ -193,7 +192,7 @@ class VerifiesGuesses(Ability, Protocol):
 
 
 @runtime_checkable
-class ExplainsDowntime(Ability, Protocol):
+class ExplainsDowntime(Protocol):
     """A store with settings that stop all writes until a lost member is back."""
 
     @abstractmethod
@@ -205,7 +204,7 @@ class ExplainsDowntime(Ability, Protocol):
 
 
 @runtime_checkable
-class ExplainsLostWrites(Ability, Protocol):
+class ExplainsLostWrites(Protocol):
     """A store that can infer a cause from the pattern of lost writes."""
 
     @abstractmethod
@@ -214,7 +213,7 @@ class ExplainsLostWrites(Ability, Protocol):
 
 
 @runtime_checkable
-class DiagnosesFailover(Ability, Protocol):
+class DiagnosesFailover(Protocol):
     """A store that adds its failover settings to the diagnosis of a failed scenario."""
 
     @abstractmethod
@@ -226,7 +225,7 @@ class DiagnosesFailover(Ability, Protocol):
 
 
 @runtime_checkable
-class GuardsSwitchover(Ability, Protocol):
+class GuardsSwitchover(Protocol):
     """A store that can find out for `holdfast profile check` whether a switchover would be accepted."""
 
     @abstractmethod
@@ -235,7 +234,7 @@ class GuardsSwitchover(Ability, Protocol):
 
 
 @runtime_checkable
-class GuardsEviction(Ability, Protocol):
+class GuardsEviction(Protocol):
     """A store whose pods can get stuck while they shut down. An eviction or deletion cannot be reverted."""
 
     @abstractmethod
@@ -244,7 +243,7 @@ class GuardsEviction(Ability, Protocol):
 
 
 @runtime_checkable
-class GuardsOutage(Ability, Protocol):
+class GuardsOutage(Protocol):
     """A store that recovers from a total outage only in some installations.
 
     Its decision takes the place of the section's `recovers_from_outage`.
@@ -259,7 +258,7 @@ class GuardsOutage(Ability, Protocol):
 
 
 @runtime_checkable
-class NeedsBootstrap(Ability, Protocol):
+class NeedsBootstrap(Protocol):
     """A store that an operator or a person may have to bootstrap after it has lost its quorum."""
 
     @abstractmethod

@@ -2,12 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
-from importlib import import_module
-from types import ModuleType
-
-from holdfast.plugin.store import Finding
 
 MIN_ISR = "min.insync.replicas"
 UNCLEAN = "unclean.leader.election.enable"
@@ -92,30 +88,3 @@ class KafkaSettings:
         flushes = {key: max((topic.configs[key] for topic in self.topics), key=int) for key in TOPIC_KEYS[2:]}
         unclean = str(any(topic.allows_unclean_election for topic in self.topics)).lower()
         return {MIN_ISR: str(min_isr), UNCLEAN: unclean, **flushes, **_FIXED_TEST_TOPIC_CONFIGS}
-
-    # Released methods, which holdfast no longer calls.
-
-    def risks(self) -> Iterator[Finding]:
-        """Yield the settings that can lose confirmed messages when a broker fails."""
-        yield from _rules().detect_message_loss(self)
-
-    def no_copy(self) -> Iterator[Finding]:
-        """Yield a finding for the topics that have only one replica."""
-        yield from _rules().detect_single_replicas(self)
-
-    def stops_writes(self) -> Iterator[Finding]:
-        """Yield the settings that block producers while one broker or controller is down."""
-        yield from _rules().detect_blocked_producers(self)
-
-    def stops_readers(self) -> Iterator[Finding]:
-        """Yield the settings that block consumers while one broker is down."""
-        yield from _rules().detect_blocked_consumers(self)
-
-    def unseen(self) -> Iterator[Finding]:
-        """Yield a finding for the settings that the account may not read."""
-        yield from _rules().detect_hidden_settings(self)
-
-
-def _rules() -> ModuleType:
-    """Load rules.py for the released methods. It imports this module, so it cannot be imported at the top."""
-    return import_module("holdfast.stores.kafka.rules")

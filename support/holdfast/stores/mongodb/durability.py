@@ -2,12 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
 from dataclasses import dataclass
-from importlib import import_module
-from types import ModuleType
 
-from holdfast.plugin.store import Finding
 from holdfast.stores.mongodb.member import Json
 
 
@@ -52,22 +48,3 @@ class Durability:
     def majority(self) -> int:
         """The number of votes that elect a primary."""
         return len(self.voters) // 2 + 1
-
-    # Released methods, which holdfast no longer calls.
-
-    def losses(self) -> Iterator[Finding]:
-        """Yield the findings under which a confirmed write can be lost."""
-        yield from _rules().detect_write_loss(self)
-
-    def weak_default(self) -> Iterator[Finding]:
-        """Yield a finding if the profile's write concern is safe, but the server's default is not."""
-        yield from _rules().detect_weak_default(self)
-
-    def stalls(self) -> Iterator[Finding]:
-        """Yield the findings under which losing one member stops all writes."""
-        yield from _rules().detect_stalls(self)
-
-
-def _rules() -> ModuleType:
-    """Load rules.py for the released methods. It imports this module, so it cannot be imported at the top."""
-    return import_module("holdfast.stores.mongodb.rules")

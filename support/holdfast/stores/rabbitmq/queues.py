@@ -3,13 +3,11 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Container, Iterator, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
-from importlib import import_module
-from types import ModuleType
 from typing import Any
 
-from holdfast.plugin.store import MAX_PROBE_RUN_S, Finding
+from holdfast.plugin.store import MAX_PROBE_RUN_S
 
 PREFIX = "holdfast."
 POLICY = "effective_policy_definition"
@@ -110,24 +108,6 @@ class Queue:
             "x-dead-letter-routing-key": f"{name}.nowhere",
         }
 
-    # Released methods, which holdfast no longer calls.
-
-    def uncopied(self) -> Iterator[Finding]:
-        """Yield a finding if the queue has too few replicas to survive the loss of a server."""
-        yield from _rules().detect_too_few_copies(self)
-
-    def endangered(self) -> Iterator[Finding]:
-        """Yield a finding if the queue currently holds messages that a restart would lose."""
-        yield from _rules().detect_transient_elsewhere(self)
-
-    def unwritten(self, *, persistent: bool) -> Iterator[Finding]:
-        """Yield a finding if the queue's messages are not written to disk."""
-        yield from _rules().detect_transient(self, persistent=persistent)
-
-    def dropping(self, exchanges: Container[str]) -> Iterator[Finding]:
-        """Yield the settings under which the queue drops messages while it has no consumer."""
-        yield from _rules().detect_dropped_messages(self, exchanges)
-
 
 def effective_policy(queue_name: str, queue_type: str, *policy_lists: Sequence[Mapping[str, Any]]) -> dict[str, Any]:
     """Return the effective policy for a queue, given the lists of user policies and operator policies.
@@ -161,8 +141,3 @@ def unsuitable_policy_settings(policy: Mapping[str, Any]) -> list[str]:
         f"{key} {policy[key]}" for key, minimum in _MIN_POLICY_LIMITS.items() if 0 <= policy.get(key, minimum) < minimum
     ]
     return [*too_low, *(key for key in policy if key.startswith("federation-upstream"))]
-
-
-def _rules() -> ModuleType:
-    """Load rules.py for the released methods. It imports this module, so it cannot be imported at the top."""
-    return import_module("holdfast.stores.rabbitmq.rules")

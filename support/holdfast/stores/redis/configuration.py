@@ -4,14 +4,10 @@ from __future__ import annotations
 
 import re
 import shlex
-from collections.abc import Iterator
-from importlib import import_module
-from types import ModuleType
 from typing import Any
 
 from holdfast.discovery.hints import hint, pattern
 from holdfast.discovery.workload import DeclaredWorkload
-from holdfast.findings.finding import Finding
 from holdfast.kube import Json
 from holdfast.stores.redis import startup_directives
 
@@ -261,19 +257,3 @@ class RedisStartupConfig:
         if certificate and key and verifies_clients:
             return {"certificate": certificate, "key": key}
         return True
-
-    # holdfast no longer calls these two methods. They remain for code that was written for earlier releases.
-
-    def risks(self, endangered: str) -> Iterator[Finding]:
-        """Yield the findings about persistence and eviction. `endangered` holds the promise ids at risk."""
-        yield from _import_rules().detect_no_aof_in_manifests(self, endangered)
-        yield from _import_rules().detect_eviction_in_manifests(self)
-
-    def split_risks(self) -> Iterator[Finding]:
-        """Yield a finding if a master would keep confirming writes during a network partition."""
-        yield from _import_rules().detect_writes_without_replica_in_manifests(self)
-
-
-def _import_rules() -> ModuleType:
-    """Import rules.py on demand. It imports this module, so a top-level import would be circular."""
-    return import_module("holdfast.stores.redis.rules")
