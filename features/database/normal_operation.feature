@@ -7,12 +7,12 @@ Feature: Any database is ready for the loss of its primary
 
   Rule: In normal operation the database has one primary, and a replica can take over at any time
 
-    @DB-101 @smoke @critical @needs.database.failover @needs.database.leader
+    @DB-101 @smoke @critical @needs.database.failover @needs.database.leader @id.37
     Scenario: All database servers agree on the primary and follow it
       Then the database has exactly one primary
       And every replica of the database follows the primary
 
-    @DB-104 @smoke @critical @needs.database.failover @needs.database.leader
+    @DB-104 @smoke @critical @needs.database.failover @needs.database.leader @id.38
     Scenario: No confirmed write would be lost in a failure of the primary database
       This scenario changes nothing. When it finds an unsafe setting, holdfast does not
       run the tests that could lose real data.

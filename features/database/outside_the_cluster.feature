@@ -7,11 +7,11 @@ Feature: Any database that a provider runs
 
   Rule: The address leads to the primary database, which keeps all confirmed data
 
-    @DB-112 @smoke @critical
+    @DB-112 @smoke @critical @id.39
     Scenario: The address of the database leads to its primary
       Then the address of the database always leads to its primary
 
-    @DB-112 @smoke @critical
+    @DB-112 @smoke @critical @id.40
     Scenario: No setting of the database puts confirmed data at risk
       holdfast can read the settings, but cannot see how the provider replicates the data.
       Only a failover tests that.
@@ -20,7 +20,7 @@ Feature: Any database that a provider runs
 
   Rule: After the provider's failover, data can be saved again in time, and no confirmed data is lost
 
-    @failover @DB-113 @critical @disruptive @needs.database.fail_over
+    @failover @DB-113 @critical @disruptive @needs.database.fail_over @id.41
     Scenario: Writes resume and nothing is lost in a failover by the database provider
       The profile sets the time limit. The failover is real, and cannot be undone.
 

@@ -7,11 +7,11 @@ Feature: A multi-primary database is ready for the loss of a server
 
   Rule: In normal operation all servers are running, and any one of them may fail
 
-    @DB-101 @smoke @critical
+    @DB-101 @smoke @critical @id.42
     Scenario: Every server of a multi-primary database is running and up to date
       Then every server of the database is running and up to date
 
-    @DB-104 @smoke @critical
+    @DB-104 @smoke @critical @id.43
     Scenario: No confirmed write would be lost when one server of a multi-primary database fails
       This scenario changes nothing. When it finds an unsafe setting, holdfast does not
       run the tests that could lose real data.

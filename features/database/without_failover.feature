@@ -7,7 +7,7 @@ Feature: Any database without failover
 
   Rule: After a crash the database soon comes back with all confirmed data
 
-    @DB-110 @smoke @critical
+    @DB-110 @smoke @critical @id.44
     Scenario: No confirmed data would be lost in a crash of the database
       This scenario changes nothing. When it finds an unsafe setting, holdfast does not
       run the tests that could lose real data.
@@ -15,7 +15,7 @@ Feature: Any database without failover
       Then every server of the database is running and up to date
       And the database is configured to keep all confirmed data when one server fails
 
-    @DB-110 @critical @disruptive
+    @DB-110 @critical @disruptive @id.45
     Scenario Outline: The database is back soon, with all its data, after it <loss>
       Given data is being saved in the database all the time
       When the primary database <loss>

@@ -7,7 +7,7 @@ Feature: Restoring a database from its backup
 
   Rule: A restore stays within the profile's limits for time and data loss
 
-    @PG-116 @critical @disruptive
+    @PG-116 @critical @disruptive @id.1
     Scenario: The database can be restored from its backup
       Given data has been written to the database for one backup interval
       When the latest backup is restored next to the live database

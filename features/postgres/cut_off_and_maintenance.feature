@@ -10,7 +10,7 @@ Feature: A database whose primary is cut off or has to move
 
   Rule: A primary that is cut off from the others stops confirming writes, and nothing is lost
 
-    @PG-113 @critical @disruptive @needs.node_agent
+    @PG-113 @critical @disruptive @needs.node_agent @id.2
     Scenario: No confirmed data is lost when the primary database is cut off from the others
       Given a client stays connected to the primary database
       When the primary database is cut off from the others for up to 90 seconds
@@ -20,7 +20,7 @@ Feature: A database whose primary is cut off or has to move
 
   Rule: Maintenance of the primary's node is not blocked, and interrupts writes only briefly
 
-    @PG-114 @critical @disruptive @needs.nodes.2 @needs.drain
+    @PG-114 @critical @disruptive @needs.nodes.2 @needs.drain @id.3
     Scenario: Writes resume when the node of the primary database is drained for maintenance
       When the node of the primary database is drained
       Then the node is empty within 5 minutes

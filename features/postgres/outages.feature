@@ -12,7 +12,7 @@ Feature: A database survives the loss of a node, and a total outage
       Given the primary database runs on a node that may be switched off
       And data is being saved in the database all the time
 
-    @failover @PG-108 @critical @destructive @needs.nodes.3 @needs.node_power @needs.node_loss
+    @failover @PG-108 @critical @destructive @needs.nodes.3 @needs.node_power @needs.node_loss @id.17
     Scenario: Data can be saved again soon after the node of the primary database loses its power
       When the node of the primary database loses its power
       Then the database accepts writes again within 45 seconds
@@ -21,7 +21,7 @@ Feature: A database survives the loss of a node, and a total outage
       Then the database is healthy again within 120 seconds
       And the data that the database has confirmed is still there
 
-    @failover @PG-108 @critical @destructive @needs.nodes.3 @needs.node_network @needs.node_loss
+    @failover @PG-108 @critical @destructive @needs.nodes.3 @needs.node_network @needs.node_loss @id.18
     Scenario: A primary database that is cut off stops confirming writes, and none is lost
       Given a client on this node keeps writing to the primary database
       When the node of the primary database is cut off from the network for up to 50 seconds
@@ -33,7 +33,7 @@ Feature: A database survives the loss of a node, and a total outage
 
   Rule: After a total outage the database comes back by itself with all its data
 
-    @self-healing @PG-109 @critical @destructive
+    @self-healing @PG-109 @critical @destructive @id.19
     Scenario: Nothing is missing after every database server was killed at the same moment
       Given data is being saved in the database all the time
       When every database server is killed without warning

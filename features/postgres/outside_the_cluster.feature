@@ -7,11 +7,11 @@ Feature: A database that a provider runs
 
   Rule: The address leads to the primary database, which keeps all confirmed data
 
-    @PG-117 @smoke @critical
+    @PG-117 @smoke @critical @id.20
     Scenario: The address of the database leads to its primary
       Then the address of the database always leads to its primary
 
-    @PG-117 @smoke @critical
+    @PG-117 @smoke @critical @id.21
     Scenario: No setting of the database puts confirmed data at risk
       holdfast can read the settings, but cannot see how the provider replicates the data.
       Only a failover tests that.

@@ -7,7 +7,7 @@ Feature: Failover of a database by its provider
 
   Rule: After the provider's failover, data can be saved again in time, and no confirmed data is lost
 
-    @PG-115 @critical @disruptive
+    @PG-115 @critical @disruptive @id.22
     Scenario: Writes resume and nothing is lost in a failover by the database provider
       The profile sets the time limit. The failover is real, and cannot be undone.
 

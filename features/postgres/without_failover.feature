@@ -7,14 +7,14 @@ Feature: A database without failover
 
   Rule: After a crash the database soon comes back with all confirmed data
 
-    @PG-111 @smoke @critical
+    @PG-111 @smoke @critical @id.23
     Scenario: No confirmed data would be lost in a crash of the database
       This scenario changes nothing. When it finds an unsafe setting, holdfast does not
       run the tests that could lose real data.
 
       Then the database is configured to keep all confirmed data when its primary fails
 
-    @PG-111 @critical @disruptive
+    @PG-111 @critical @disruptive @id.24
     Scenario Outline: The database is back soon, with all its data, after it <loss>
       Given data is being saved in the database all the time
       When the primary database <loss>

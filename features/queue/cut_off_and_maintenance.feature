@@ -10,7 +10,7 @@ Feature: A queue whose primary server is cut off or has to move
 
   Rule: A server that is cut off from the others stops accepting messages, and none is lost
 
-    @QU-105 @critical @disruptive @needs.node_agent
+    @QU-105 @critical @disruptive @needs.node_agent @id.62
     Scenario: No accepted message is lost when the primary queue server is cut off from the others
       Given a client stays connected to the primary queue server
       When the primary queue server is cut off from the others for up to 90 seconds
@@ -20,7 +20,7 @@ Feature: A queue whose primary server is cut off or has to move
 
   Rule: Maintenance of a node is not blocked, and interrupts sending only briefly
 
-    @QU-106 @disruptive @needs.nodes.2 @needs.drain
+    @QU-106 @disruptive @needs.nodes.2 @needs.drain @id.63
     Scenario: Messages flow again when the node of the primary queue server is drained for maintenance
       When the node of the primary queue server is drained
       Then the node is empty within 5 minutes

@@ -10,7 +10,7 @@ Feature: A queue survives the loss of its servers
 
   Rule: Another server takes over from a lost primary, and every message arrives in the right order
 
-    @failover @QU-102 @QU-103 @QU-104 @critical @disruptive @needs.queue.failover
+    @failover @QU-102 @QU-103 @QU-104 @critical @disruptive @needs.queue.failover @id.64
     Scenario: Messages flow again soon after the primary queue server crashes
       Given a consumer reads the messages from the queue
       When the primary queue server crashes
@@ -20,7 +20,7 @@ Feature: A queue survives the loss of its servers
       And the queue delivers the messages in the order in which it accepted them
       And the queue delivers every accepted message at least once
 
-    @failover @QU-102 @QU-103 @QU-104 @critical @disruptive @needs.queue.failover @needs.freezing
+    @failover @QU-102 @QU-103 @QU-104 @critical @disruptive @needs.queue.failover @needs.freezing @id.65
     Scenario: Messages flow again soon after the primary queue server hangs
       Given a consumer reads the messages from the queue
       When the primary queue server hangs for up to 90 seconds
@@ -32,7 +32,7 @@ Feature: A queue survives the loss of its servers
 
   Rule: Where no other server can take over, the queue comes back by itself with all its messages
 
-    @self-healing @QU-103 @QU-104 @critical @disruptive @needs.queue.no_failover
+    @self-healing @QU-103 @QU-104 @critical @disruptive @needs.queue.no_failover @id.66
     Scenario: Consumers soon get messages again after the only queue server crashes
       Given a consumer reads the messages from the queue
       When the primary queue server crashes
@@ -41,7 +41,7 @@ Feature: A queue survives the loss of its servers
       And the queue delivers the messages in the order in which it accepted them
       And the queue delivers every accepted message at least once
 
-    @self-healing @QU-103 @critical @destructive @needs.destructive
+    @self-healing @QU-103 @critical @destructive @needs.destructive @id.67
     Scenario: No waiting message is missing after every queue server was killed at the same moment
       No consumer is running, so the messages stay in the queue.
 

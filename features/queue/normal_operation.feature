@@ -7,11 +7,11 @@ Feature: A queue is ready for the loss of a server
 
   Rule: In normal operation all servers are running, and any one of them may fail
 
-    @QU-101 @smoke @critical
+    @QU-101 @smoke @critical @id.68
     Scenario: Every queue server is running and up to date
       Then every server of the queue is running and up to date
 
-    @QU-101 @QU-103 @smoke @critical
+    @QU-101 @QU-103 @smoke @critical @id.69
     Scenario: No accepted message would be lost in a failure of one queue server
       This scenario changes nothing. When it finds an unsafe setting, holdfast does not
       run the tests that could lose real data.

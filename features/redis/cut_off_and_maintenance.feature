@@ -10,7 +10,7 @@ Feature: A cache whose primary is cut off or has to move
 
   Rule: A primary that is cut off from the others soon stops confirming writes
 
-    @RD-110 @disruptive @needs.node_agent
+    @RD-110 @disruptive @needs.node_agent @id.46
     Scenario: A primary cache server that is cut off from the others stops confirming writes
       Given a client stays connected to the primary cache server
       When the primary cache server is cut off from the others for up to 60 seconds
@@ -19,7 +19,7 @@ Feature: A cache whose primary is cut off or has to move
 
   Rule: Maintenance of the primary's node interrupts writes only briefly
 
-    @RD-111 @disruptive @needs.nodes.2 @needs.drain
+    @RD-111 @disruptive @needs.nodes.2 @needs.drain @id.47
     Scenario: Writes resume when the node of the primary cache server is drained for maintenance
       When the node of the primary cache server is drained
       Then the node is empty within 5 minutes

@@ -12,21 +12,21 @@ Feature: Automatic failover of a cache
     Background:
       Given data is being saved in the cache all the time
 
-    @failover @RD-102 @RD-104 @critical @disruptive
+    @failover @RD-102 @RD-104 @critical @disruptive @id.48
     Scenario: The cache accepts writes again and keeps its replicated data when its primary crashes
       When the primary cache server crashes
       Then the cache accepts writes again within 30 seconds
       And the cache is healthy again within 120 seconds
       And the data that the cache has copied to a replica is still there
 
-    @failover @RD-102 @RD-104 @critical @disruptive
+    @failover @RD-102 @RD-104 @critical @disruptive @id.49
     Scenario: The cache accepts writes again and keeps its replicated data when its primary is killed without warning
       When the primary cache server is killed without warning
       Then the cache accepts writes again within 30 seconds
       And the cache is healthy again within 120 seconds
       And the data that the cache has copied to a replica is still there
 
-    @failover @RD-103 @RD-104 @critical @disruptive @needs.redis.freezing
+    @failover @RD-103 @RD-104 @critical @disruptive @needs.redis.freezing @id.50
     Scenario: Another cache server takes over when the primary hangs, and keeps the replicated data
       When the primary cache server hangs for up to 60 seconds
       Then a new primary cache server is elected within 30 seconds
@@ -34,7 +34,7 @@ Feature: Automatic failover of a cache
       And the cache is healthy again within 60 seconds
       And the data that the cache has copied to a replica is still there
 
-    @failover @RD-106 @disruptive @needs.redis.sentinel @needs.redis.watcher_apart
+    @failover @RD-106 @disruptive @needs.redis.sentinel @needs.redis.watcher_apart @id.51
     Scenario: Another cache server takes over even when a Sentinel is down
       When a Sentinel is stopped for up to 120 seconds
       And the primary cache server hangs for up to 60 seconds
@@ -43,7 +43,7 @@ Feature: Automatic failover of a cache
 
   Rule: A cache server comes back with all its data
 
-    @self-healing @RD-105 @critical @disruptive
+    @self-healing @RD-105 @critical @disruptive @id.52
     Scenario: A value survives the loss of each cache server in turn
       The next server is lost as soon as the one before it is back.
 
@@ -54,7 +54,7 @@ Feature: Automatic failover of a cache
 
   Rule: After a total outage the cache comes back by itself with its replicated data
 
-    @self-healing @RD-109 @critical @destructive
+    @self-healing @RD-109 @critical @destructive @id.53
     Scenario: The cache is back with its replicated data after all its pods were killed at the same moment
       Given data is being saved in the cache all the time
       When every part of the cache is killed without warning

@@ -7,11 +7,11 @@ Feature: A cache that a provider runs
 
   Rule: The address leads to the primary cache server, and the data is stored in a second place
 
-    @RD-113 @smoke @critical
+    @RD-113 @smoke @critical @id.57
     Scenario: The address of the cache leads to its primary
       Then the address of the cache always leads to its primary
 
-    @RD-113 @smoke @critical
+    @RD-113 @smoke @critical @id.58
     Scenario: The data of the cache would survive a failure of its primary
       A replica is always slightly behind the primary.
       Only a failover shows how many writes are lost because of that.

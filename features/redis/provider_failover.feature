@@ -8,7 +8,7 @@ Feature: Failover of a cache by its provider
 
   Rule: After the provider's failover, data can be saved again in time
 
-    @RD-112 @critical @disruptive
+    @RD-112 @critical @disruptive @id.59
     Scenario: Writes resume after a failover by the cache provider
       The profile sets the time limit. The failover is real, and cannot be undone.
 

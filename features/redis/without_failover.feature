@@ -7,14 +7,14 @@ Feature: A cache without failover
 
   Rule: After a crash the cache soon comes back with the data on its disk
 
-    @RD-108 @smoke @critical
+    @RD-108 @smoke @critical @id.60
     Scenario: The cache would not come back empty after a crash
       This scenario changes nothing. When it finds an unsafe setting, holdfast does not
       run the tests that could lose real data.
 
       Then the cache is configured to keep its data on disk
 
-    @RD-108 @critical @disruptive
+    @RD-108 @critical @disruptive @id.61
     Scenario Outline: The cache is back soon, with the data on its disk, after it <loss>
       Given data is being saved in the cache all the time
       When the primary cache server <loss>

@@ -7,14 +7,14 @@ Feature: Background jobs of a website
 
   Rule: Every accepted job is done in time, exactly once
 
-    @failover @WB-115 @critical @disruptive @needs.destructive
+    @failover @WB-115 @critical @disruptive @needs.destructive @id.70
     Scenario: No job is lost or done twice when the workers crash
       Given customers keep starting background jobs
       When the workers are killed in the middle of a job
       Then every job that was accepted is done within 60 seconds
       And everything that was confirmed to customers is stored exactly once
 
-    @WB-115 @critical @disruptive
+    @WB-115 @critical @disruptive @id.71
     Scenario: No job is lost or done twice when a new version is deployed
       Given customers keep starting background jobs
       When the workers are replaced by a new version in the middle of a job

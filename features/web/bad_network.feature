@@ -6,7 +6,7 @@ Feature: A website on a bad network
 
   Rule: While DNS does not respond, customers get an answer instead of waiting
 
-    @WB-112 @disruptive @needs.node_agent @needs.destructive
+    @WB-112 @disruptive @needs.node_agent @needs.destructive @id.72
     Scenario: Customers are not left waiting while DNS does not respond
       Given customers are patiently using the website
       When DNS does not respond for 30 seconds
@@ -15,7 +15,7 @@ Feature: A website on a bad network
 
   Rule: A bad network connection to one pod leaves no customer waiting
 
-    @WB-112 @nightly @disruptive @needs.node_agent
+    @WB-112 @nightly @disruptive @needs.node_agent @id.73
     Scenario Outline: Customers are not left waiting while a pod of the website <trouble>
       Given customers are patiently using the website
       When a pod of the website <trouble> for 30 seconds

@@ -7,7 +7,7 @@ Feature: A website during a cluster upgrade
 
   Rule: Customers are served while all nodes are drained, one after another
 
-    @WB-117 @critical @disruptive @needs.nodes.2 @needs.drain
+    @WB-117 @critical @disruptive @needs.nodes.2 @needs.drain @id.74
     Scenario: Customers are served while each node is drained in turn
       Given customers are using the website
       When each worker node is drained in turn

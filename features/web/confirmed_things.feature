@@ -6,7 +6,7 @@ Feature: Confirmed data of a website
 
   Rule: Everything that was confirmed to a customer is stored exactly once
 
-    @failover @WB-107 @critical @disruptive @needs.web.write
+    @failover @WB-107 @critical @disruptive @needs.web.write @id.75
     Scenario Outline: No confirmed data is missing after a pod of the website <loss>
       Given customers are saving data
       When a pod of the website <loss>

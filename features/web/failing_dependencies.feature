@@ -7,7 +7,7 @@ Feature: A website whose dependency is slow or down
 
   Rule: A dependency that is slow or down does not take the website with it
 
-    @WB-118 @on-request @disruptive
+    @WB-118 @on-request @disruptive @id.78
     Scenario: The website keeps working while a dependency is down
       Given customers are patiently using the website
       When a dependency of the website does not respond for 30 seconds
@@ -16,7 +16,7 @@ Feature: A website whose dependency is slow or down
       And customers are served again within 30 seconds after the failure has ended
       And no pod of the website was restarted during the outage
 
-    @WB-118 @on-request @disruptive
+    @WB-118 @on-request @disruptive @id.79
     Scenario: The website keeps working while a dependency is slow
       A slow service still accepts connections, so a timeout for connecting does not help.
 

@@ -6,7 +6,7 @@ Feature: A website that grows with the demand
 
   Rule: The website grows with the demand, and shrinks again afterwards
 
-    @WB-109 @disruptive @needs.metrics @needs.growth @needs.load_generator
+    @WB-109 @disruptive @needs.metrics @needs.growth @needs.load_generator @id.80
     Scenario: In a rush the website starts more pods, and stops them afterwards
       Given the website runs with its minimum number of pods
       And customers are looking at pages as usual

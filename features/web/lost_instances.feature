@@ -10,7 +10,7 @@ Feature: A website that loses a pod
 
     Over a slow connection, a request takes half a second to arrive.
 
-    @failover @WB-102 @critical @disruptive
+    @failover @WB-102 @critical @disruptive @id.81
     Scenario: No requests fail when a pod of the website is shut down
       Given customers are looking at pages over slow connections
       When a pod of the website is shut down
@@ -21,19 +21,19 @@ Feature: A website that loses a pod
     Background:
       Given customers are looking at pages
 
-    @failover @WB-103 @critical @disruptive
+    @failover @WB-103 @critical @disruptive @id.82
     Scenario: Almost no requests fail when a pod of the website is killed
       When a pod of the website is killed without warning
       Then at most 1 % of requests fail
       And the website is never down for longer than 1 second
 
-    @failover @self-healing @WB-105 @disruptive @needs.freezing
+    @failover @self-healing @WB-105 @disruptive @needs.freezing @id.83
     Scenario: A pod of the website that hangs is taken out of service and comes back
       When a pod of the website hangs
       Then the hanging pod receives no more requests after 10 seconds
       And the website is healthy again within 60 seconds
 
-    @WB-108 @disruptive @needs.evict
+    @WB-108 @disruptive @needs.evict @id.84
     Scenario: Maintenance may stop only one pod of the website at a time
       When maintenance tries to stop two pods of the same service at once
       Then the second pod keeps running until the first one is replaced

@@ -10,13 +10,13 @@ Feature: New versions of a website
     Background:
       Given customers are looking at pages
 
-    @WB-104 @critical @disruptive
+    @WB-104 @critical @disruptive @id.85
     Scenario: No requests fail when a new version of the website is deployed
       When a new version is deployed
       Then the deployment is complete within 5 minutes
       And no requests fail
 
-    @WB-104 @disruptive
+    @WB-104 @disruptive @id.86
     Scenario: No requests fail while a version of the website cannot be downloaded
       When a version with a program that cannot be downloaded is deployed
       Then no requests fail

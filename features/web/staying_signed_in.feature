@@ -7,14 +7,14 @@ Feature: Customers who have signed in to a website
 
   Rule: Customers stay signed in
 
-    @WB-116 @disruptive
+    @WB-116 @disruptive @id.89
     Scenario: Customers stay signed in when a pod of the website is killed
       Given several customers have signed in
       And customers are looking at pages as usual
       When a pod of the website is killed without warning
       Then no customer was signed out
 
-    @WB-116 @disruptive @needs.rollout
+    @WB-116 @disruptive @needs.rollout @id.90
     Scenario: Customers stay signed in when a new version of the website is deployed
       Given several customers have signed in
       And customers are looking at pages as usual

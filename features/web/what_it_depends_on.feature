@@ -8,7 +8,7 @@ Feature: A website and what it depends on
 
   Rule: After its database or cache is back, the website soon works again by itself
 
-    @self-healing @WB-111 @critical @disruptive
+    @self-healing @WB-111 @critical @disruptive @id.91
     Scenario: The website works again after its database or cache has crashed
       Given customers are using the website
       When the database or cache that it uses crashes
@@ -19,7 +19,7 @@ Feature: A website and what it depends on
 
     A server that does not respond sends no error either. A website without timeouts then waits forever.
 
-    @WB-112 @disruptive @needs.node_agent @needs.destructive
+    @WB-112 @disruptive @needs.node_agent @needs.destructive @id.92
     Scenario: Customers are not left waiting while the database or cache of the website does not respond
       Given customers are patiently using the website
       When the database or cache that it uses does not respond for 30 seconds

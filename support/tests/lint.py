@@ -17,8 +17,10 @@ from holdfast.base.catalogue import promise_ids_by_tag, promises
 from holdfast.base.feature_files import UnreadableFeature, read
 from holdfast.base.paths import project_dir
 from holdfast.base.topics import TOPICS
+from holdfast.report.scenario_ids import ID_PREFIX
 from holdfast.runner.shared_faults import promises_of_then_steps
 from holdfast.runner.tags import find, promise_ids
+from support.tests.id_lint import check_ids
 from support.tests.step_lint import check_steps
 
 _KEYWORDS = (
@@ -200,6 +202,7 @@ class _FeatureLinter:
             if "smoke" in tags and tags & {"disruptive", "destructive", "nightly"}:
                 yield self._finding(scenario.line, "@smoke is quick, and never disruptive")
             uncounted = {tag for tag in tags if tag.startswith("needs.own.")}  # as many as it goes through
+            uncounted |= {tag for tag in tags if tag.startswith(ID_PREFIX)}
             uncounted |= {"needs.node_loss"}  # it only widens the tag beside it
             uncounted |= {tag for tag in tags if tag.endswith(".all_promises")}  # it says nothing of the scenario
             if "journey" in tags and tags & {"disruptive", "destructive"}:
@@ -282,6 +285,7 @@ def main(arguments: Sequence[str] = ()) -> int:
     """Lint the features and steps of the project or of the given folder. Return 1 if there is any finding."""
     root = Path(arguments[0]) if arguments else project_dir()
     findings = [str(finding) for finding in check_features(root / "features")]
+    findings += check_ids(root / "features")
     findings += check_steps(root / "steps")
     for text in findings:
         sys.stdout.write(text + "\n")

@@ -8,7 +8,7 @@ Feature: Logging in
 
   Rule: Only the right password and a genuine session open anything
 
-    @BS-121 @smoke @critical
+    @BS-121 @smoke @critical @id.370
     Scenario: Every wrong log-in gets the same refusal
       When a stranger tries to log in once for each of these mistakes:
         | mistake                                            |
@@ -20,7 +20,7 @@ Feature: Logging in
       And every attempt gets the same answer
       But the customer can log in within 1 second
 
-    @BS-123 @critical
+    @BS-123 @critical @id.371
     Scenario: Protected pages stay closed to every false session
       When a stranger opens three protected pages with a false session, once for each of these mistakes:
         | mistake                |
@@ -36,17 +36,17 @@ Feature: Logging in
 
   Rule: Customers stay logged in for the promised time, and no longer
     The example profile lists 1 minute for an access token, 3 for a session, and 30 for a remembered session.
-    @BS-124 @slow
+    @BS-124 @slow @id.372
     Scenario: Access token and session expire on time
       When the customer logs in twice, and asks once to be remembered
       Then access token and session expire at the times that the profile lists, plus or minus 2 seconds
 
-    @BS-124
+    @BS-124 @id.373
     Scenario: A refresh token works only once
       When the customer uses one refresh token ten times at the same moment
       Then exactly one of these requests succeeds
 
-    @BS-124
+    @BS-124 @id.374
     Scenario: A false refresh token renews nothing
       When a stranger sends a false refresh token once for each of these mistakes:
         | mistake            |
@@ -56,7 +56,7 @@ Feature: Logging in
       Then each of these requests is refused because nobody is logged in
       But the same request is accepted with a genuine session
 
-    @BS-126 @critical
+    @BS-126 @critical @id.375
     Scenario Outline: A session ends everywhere when the customer <ends the session>
       The request opens the customer's account page. The old session is tried again at the end,
       because a new log-in must not bring it back.
@@ -71,14 +71,14 @@ Feature: Logging in
         | logs out                             |
         | logs out with only the refresh token |
 
-    @BS-126
+    @BS-126 @id.376
     Scenario: A session ends everywhere when its account is deleted
       When the operator deletes the account of the customer
       Then the old session is refused everywhere within 1 second because nobody is logged in
 
   Rule: Repeated attempts are slowed down, and other customers notice nothing
     The example profile allows 10 log-ins or 20 renewals in 10 seconds, and 3 sign-ups in 20 seconds.
-    @BS-141
+    @BS-141 @id.377
     Scenario Outline: A stranger who <repeats an action> too often from one network address must try again later
       When a stranger <repeats an action> once more than the limit allows from one network address
       Then the last attempt is refused, and the answer gives the waiting time
@@ -91,12 +91,12 @@ Feature: Logging in
         | signs up          |
         | renews a session  |
 
-    @BS-141
+    @BS-141 @id.378
     Scenario: A stranger cannot avoid the limit with forged network addresses
       When a stranger logs in once more than the limit allows, with a forged network address each time
       Then the last attempt is refused, and the answer gives the waiting time
 
-    @BS-141
+    @BS-141 @id.379
     Scenario: An account is locked for a while after five wrong passwords
       The example profile lists a waiting time of 8 seconds.
 

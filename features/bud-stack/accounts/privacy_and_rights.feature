@@ -5,7 +5,7 @@ Feature: Privacy and permissions
 
   Rule: Customers have access only to what is theirs
 
-    @BS-161 @critical
+    @BS-161 @critical @id.380
     Scenario: A stranger can neither see nor change what belongs to a customer
       A customer has projects, workflows, deployed models, API keys and usage.
 
@@ -15,7 +15,7 @@ Feature: Privacy and permissions
       And nothing stored has changed
       But the same request is accepted from the owner
 
-    @BS-163 @critical
+    @BS-163 @critical @id.381
     Scenario Outline: A visitor who <asks to be an administrator> stays an ordinary customer
       Only administrators may see the list of users, add a cluster, and remove a model from the catalogue.
 
@@ -32,7 +32,7 @@ Feature: Privacy and permissions
 
   Rule: Internal functions answer only to the platform's own services
 
-    @BS-343 @smoke
+    @BS-343 @smoke @id.382
     Scenario: No internal function answers a stranger
       Each function is called with no credential, with a wrong one, and with the session of a customer.
 
@@ -40,7 +40,7 @@ Feature: Privacy and permissions
       Then each of these requests is refused because only the platform's own services may do it
       But the same request is accepted from one of these services
 
-    @BS-343
+    @BS-343 @id.383
     Scenario: A forged progress message changes nothing
       Given the operator has deployed a model
       When a stranger sends forged messages about the model
@@ -50,7 +50,7 @@ Feature: Privacy and permissions
 
   Rule: No secret can be read afterwards
 
-    @BS-147
+    @BS-147 @id.384
     Scenario: Passwords, API keys and kubeconfigs cannot be read anywhere
       Given a customer has an account
       When the customer logs in, renews the session, and uses a new key while a cluster is added

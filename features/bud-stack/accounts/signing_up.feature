@@ -5,13 +5,13 @@ Feature: Customer accounts
 
   Rule: A visitor who signs up has one account, and can use it at once
 
-    @journey @BS-101 @smoke @critical
+    @journey @BS-101 @smoke @critical @id.385
     Scenario: A new customer can log in at once
       When a visitor signs up
       Then the customer can log in within 1 second
       And the database has the account exactly as confirmed
 
-    @BS-101
+    @BS-101 @id.386
     Scenario: An email address cannot be used for a second account
       Given a customer has an account
       When a visitor signs up with the same email address, also in capital letters
@@ -19,13 +19,13 @@ Feature: Customer accounts
       And nothing stored has changed
       And the customer can log in within 1 second
 
-    @BS-101
+    @BS-101 @id.387
     Scenario: Ten sign-ups with one email address make one account
       When a visitor sends the same sign-up ten times at the same moment
       Then exactly one of these requests succeeds
       And the database has the account exactly as confirmed
 
-    @BS-102
+    @BS-102 @id.388
     Scenario: A sign-up with a mistake is refused, and the mistake is named
       The sign-up without a mistake has a name with a hyphen, and a password of just eight characters.
 
@@ -55,13 +55,13 @@ Feature: Customer accounts
     Background:
       Given a customer has an account
 
-    @BS-144
+    @BS-144 @id.389
     Scenario: Nobody learns who has an account by asking for a reset code
       When a stranger asks for reset codes for the customer, an unknown address and a deleted account
       Then every attempt gets the same answer
       But only the customer gets a mail
 
-    @journey @BS-144
+    @journey @BS-144 @id.390
     Scenario: The new password works, and the old password and the old sessions do not
       The customer's last request is a log-in with the old password.
 
@@ -70,7 +70,7 @@ Feature: Customer accounts
       And the last request is refused because the email address or the password is wrong
       But the customer can log in within 1 second
 
-    @BS-144
+    @BS-144 @id.391
     Scenario: A reset code works once, for a short time, and only for a strong password
       When a customer replaces the password once for each of these mistakes:
         | mistake                                 |
@@ -82,7 +82,7 @@ Feature: Customer accounts
       And nothing stored has changed
       But the same request is accepted without the mistake
 
-    @BS-144
+    @BS-144 @id.392
     Scenario: A sixth request for a reset code is refused
       When the customer asks for six reset codes
       Then the last request is refused because there were too many attempts

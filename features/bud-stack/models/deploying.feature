@@ -7,7 +7,7 @@ Feature: Deploying models
 
   Rule: A model is shown as running when it really answers
 
-    @journey @BS-261 @critical
+    @journey @BS-261 @critical @id.393
     Scenario: A deployed model answers its first question within a minute
       When the operator deploys a model for eight users
       Then the workflow is completed within 60 seconds
@@ -16,7 +16,7 @@ Feature: Deploying models
       And the steps of the workflow were reported in order, and the progress never went back
       And the model was not offered to customers before the last step
 
-    @BS-262 @critical
+    @BS-262 @critical @id.394
     Scenario Outline: The operator is told when <cause>, and another model keeps answering
       Given the operator has deployed a model
       And the customer keeps asking the model questions
@@ -32,7 +32,7 @@ Feature: Deploying models
         | a model that never gets ready         | the model does not get ready       |
         | a model that only answers with errors | the model only answers with errors |
 
-    @BS-265 @needs.fault_proxy
+    @BS-265 @needs.fault_proxy @id.395
     Scenario: A wrong name or setting is refused before a workflow starts
       Given the operator has deployed a model
       When the operator sends the form for a model once for each of these mistakes:
@@ -55,7 +55,7 @@ Feature: Deploying models
 
   Rule: A cancelled workflow stops, and leaves nothing behind
 
-    @BS-264
+    @BS-264 @id.396
     Scenario Outline: The workflow for <a cluster or model> can be cancelled at <a stage>
       When the operator <adds or deploys> <a cluster or model>
       And the workflow reaches <a stage>
@@ -71,7 +71,7 @@ Feature: Deploying models
         | deploys         | a model                    | its first step         |
         | deploys         | a model that starts slowly | the start of the model |
 
-    @BS-264
+    @BS-264 @id.397
     Scenario: Only the person who started a workflow can cancel it, and only once
       When the operator deploys a model that starts slowly
       And a stranger cancels the workflow
@@ -81,7 +81,7 @@ Feature: Deploying models
       Then the last request is refused because the workflow can no longer be cancelled
       And the operator is told within 20 seconds that the workflow was cancelled
 
-    @BS-264
+    @BS-264 @id.398
     Scenario: A finished workflow cannot be cancelled
       Given the operator has added a cluster
       When the operator cancels the workflow
@@ -90,7 +90,7 @@ Feature: Deploying models
 
   Rule: A model that is removed is gone, and what is in use stays
 
-    @journey @BS-266 @critical
+    @journey @BS-266 @critical @id.399
     Scenario: A removed model stops answering, and its past usage is still shown
       The customer asks the model questions before and after its removal.
 
@@ -103,7 +103,7 @@ Feature: Deploying models
       Then the request is refused because the model was already removed
       And nothing stored has changed
 
-    @BS-266
+    @BS-266 @id.400
     Scenario: The operator cannot remove anything that a running model needs
       Given the operator has deployed a model that nobody else uses
       When the operator tries to remove the model's cluster, project and entry in the catalogue
@@ -113,7 +113,7 @@ Feature: Deploying models
 
   Rule: Progress only moves forward, and a finished workflow never changes
 
-    @BS-267
+    @BS-267 @id.401
     Scenario: Messages that come again or late change nothing
       When the operator deploys a model that starts slowly
       And the workflow reaches the start of the model
@@ -123,7 +123,7 @@ Feature: Deploying models
       When the application gets all earlier progress messages again, and then a failure message
       Then nothing stored has changed
 
-    @BS-267 @smoke
+    @BS-267 @smoke @id.402
     Scenario: A step that does not belong to the form is refused
       When the operator sends the form for a model once for each of these mistakes:
         | mistake                            |
@@ -132,14 +132,14 @@ Feature: Deploying models
       And nothing stored has changed
       But the same request is accepted without the mistake
 
-    @BS-267
+    @BS-267 @id.403
     Scenario: Nobody can continue the form of somebody else
       When a stranger sends the next step of the customer's form
       Then the request is refused because only the owner may do it
       And nothing stored has changed
       But the same request is accepted from the owner
 
-    @BS-344
+    @BS-344 @id.404
     Scenario: All parts list the same models after a removal, a success and a failure
       Given the operator has deployed a model
       When the operator removes the model

@@ -6,13 +6,13 @@ Feature: Cloud models and clusters
 
   Rule: A cloud model is in the catalogue when the platform says so
 
-    @journey @BS-201 @smoke
+    @journey @BS-201 @smoke @id.405
     Scenario: A cloud model is added exactly once
       When the operator adds a cloud model
       Then the workflow is completed within 10 seconds
       And the cloud model is listed exactly once, with the settings that were entered
 
-    @BS-201
+    @BS-201 @id.406
     Scenario: A cloud model of unknown origin is not added
       When the operator adds a cloud model of unknown origin
       Then the operator is told within 10 seconds that the origin of the model is unknown
@@ -20,7 +20,7 @@ Feature: Cloud models and clusters
 
   Rule: A cluster is added completely, or not at all
 
-    @journey @BS-221 @critical
+    @journey @BS-221 @critical @id.407
     Scenario: A new cluster is available within a minute, with its real size
       When the operator adds a cluster
       Then the workflow is completed within 60 seconds
@@ -28,7 +28,7 @@ Feature: Cloud models and clusters
       And the steps of the workflow were reported in order, and the progress never went back
       And the cluster was not listed before the last step
 
-    @BS-262
+    @BS-262 @id.408
     Scenario Outline: The operator is told when <cause>
       When the operator adds <cluster>
       Then the operator is told within 20 seconds that <cause>
@@ -41,7 +41,7 @@ Feature: Cloud models and clusters
         | a cluster that grants too few permissions | a permission is missing            |
         | a cluster for the second time             | the cluster was added before       |
 
-    @BS-265 @needs.fault_proxy
+    @BS-265 @needs.fault_proxy @id.409
     Scenario: A wrong kubeconfig is refused before a workflow starts
       When the operator sends the form for a cluster once for each of these mistakes:
         | mistake                            |
@@ -57,7 +57,7 @@ Feature: Cloud models and clusters
 
   Rule: The platform suggests only clusters that have room
 
-    @BS-241
+    @BS-241 @id.410
     Scenario Outline: The right clusters are suggested for <a need>
       Given there are a small, cheap cluster and a large, expensive cluster
       When the operator asks which clusters are suitable for <a need>
@@ -70,7 +70,7 @@ Feature: Cloud models and clusters
         | a model that is too large                      |
         | a speed that no model reaches                  |
 
-    @BS-241 @BS-505
+    @BS-241 @BS-505 @id.411
     Scenario: A cluster cannot be chosen for more users than it can still serve
       Given the operator has deployed a model
       When the operator chooses the cluster for one user more than it has room for

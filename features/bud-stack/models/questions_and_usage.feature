@@ -5,7 +5,7 @@ Feature: Questions and usage
 
   Rule: A new customer gets answers from the right model
 
-    @journey @BS-301 @critical
+    @journey @BS-301 @critical @id.412
     Scenario: A new customer asks a model a question, and sees the usage
       When a visitor signs up
       And the operator deploys a model
@@ -14,7 +14,7 @@ Feature: Questions and usage
       And the usage shows every question exactly once within 15 seconds
       And the whole scenario took at most 120 seconds
 
-    @journey @BS-302 @critical
+    @journey @BS-302 @critical @id.413
     Scenario: Two models on two new clusters answer and count their own questions
       Two customers ask at the same time, and each asks their own model.
 
@@ -28,7 +28,7 @@ Feature: Questions and usage
 
   Rule: Only a valid API key opens the models of a project
 
-    @BS-301 @BS-303 @smoke
+    @BS-301 @BS-303 @smoke @id.414
     Scenario: Nobody gets an answer before a model is deployed
       When a caller tries every address of the gateway once for each of these mistakes:
         | mistake                            |
@@ -36,7 +36,7 @@ Feature: Questions and usage
         | a key of a project without a model |
       Then each of these requests is refused because the caller has no valid key for the model
 
-    @BS-301 @BS-303 @BS-321 @critical
+    @BS-301 @BS-303 @BS-321 @critical @id.415
     Scenario: A question without the right key does not reach the model, and is not recorded
       Given the operator has deployed a model
       When a caller tries every address of the gateway once for each of these mistakes:
@@ -49,7 +49,7 @@ Feature: Questions and usage
       But the same request is accepted without the mistake
       And the usage shows every question exactly once within 15 seconds
 
-    @BS-303
+    @BS-303 @id.416
     Scenario: A revoked key stops working within five seconds
       Given the operator has deployed a model
       When the customer revokes an API key
@@ -57,7 +57,7 @@ Feature: Questions and usage
       But the same request is accepted with another key
       And the usage shows every question exactly once within 15 seconds
 
-    @BS-303
+    @BS-303 @id.417
     Scenario: An expired key stops working within five seconds
       Given the operator has deployed a model
       When the customer lets an API key expire
@@ -67,7 +67,7 @@ Feature: Questions and usage
 
   Rule: Every question is answered or refused, and its result is recorded
 
-    @BS-307
+    @BS-307 @id.418
     Scenario: A question that cannot be answered gets a clear error in time
       A valid question is asked right after each question with a mistake.
 
@@ -85,7 +85,7 @@ Feature: Questions and usage
       And every answer comes within 7 seconds
       But every valid question is answered by the right model
 
-    @BS-321 @critical
+    @BS-321 @critical @id.419
     Scenario: The usage has exactly the customer's own questions, and its totals are right
       Two customers ask at the same time, and each asks their own model.
 

@@ -7,14 +7,14 @@ Feature: Many models and many questions
 
   Rule: Workflows that run at the same moment do not disturb each other
 
-    @BS-501 @serial
+    @BS-501 @serial @id.430
     Scenario: Five models are deployed at the same moment
       When the operator deploys five models at the same moment
       Then every workflow is completed within 180 seconds
       And each model runs exactly once, with the settings that were entered
       And application, database, gateway and cluster agree within 10 seconds which models run
 
-    @BS-501
+    @BS-501 @id.431
     Scenario: Only one of two models with the same name is deployed
       When the operator deploys two models under one name at the same moment
       Then exactly one of these requests succeeds
@@ -22,7 +22,7 @@ Feature: Many models and many questions
       And the model runs exactly once, with the settings that were entered
       And application, database, gateway and cluster agree within 10 seconds which models run
 
-    @BS-501 @smoke
+    @BS-501 @smoke @id.432
     Scenario: Only one of two cloud models with the same name is added
       When the operator adds two cloud models under one name at the same moment
       Then exactly one of these requests succeeds
@@ -30,7 +30,7 @@ Feature: Many models and many questions
 
   Rule: Answers stay quick, and a model for more users answers more questions
 
-    @BS-502 @disruptive
+    @BS-502 @disruptive @id.433
     Scenario: At twenty questions a second, almost every answer comes within half a second
       Given the operator has deployed a model for eight users
       When customers are asking questions for 60 seconds
@@ -39,7 +39,7 @@ Feature: Many models and many questions
       And 99 % of the served customers waited at most 1 second
       And the usage shows every question exactly once within 15 seconds
 
-    @BS-505 @disruptive
+    @BS-505 @disruptive @id.434
     Scenario: A model for twice as many users answers clearly more questions
       When the operator deploys a slow model twice, for one user and for two users
       Then every workflow is completed within 60 seconds

@@ -5,7 +5,7 @@ Feature: Outages of database and cache
 
   Rule: Nothing that was confirmed is lost when the database crashes
 
-    @self-healing @BS-405 @critical @destructive
+    @self-healing @BS-405 @critical @destructive @id.435
     Scenario: Every confirmed project is there after a crash of the database
       The customers stay logged in with the sessions that they had before the crash.
 
@@ -17,7 +17,7 @@ Feature: Outages of database and cache
       When every service is restarted
       Then everything that was confirmed to customers is stored exactly once
 
-    @self-healing @BS-405 @destructive
+    @self-healing @BS-405 @destructive @id.436
     Scenario: A model is deployed although the database crashes meanwhile
       Given no service is starting or stopping
       When the operator deploys a model that starts slowly
@@ -32,14 +32,14 @@ Feature: Outages of database and cache
       Given the operator has deployed a model
       And customers are asking questions and logging in
 
-    @BS-406 @disruptive
+    @BS-406 @disruptive @id.437
     Scenario: No request fails while the cache is down
       When every pod of the cache is stopped for 20 seconds
       Then no requests fail
       But ended sessions, revoked keys and unknown keys were never accepted
       And the usage shows every question exactly once within 30 seconds
 
-    @self-healing @BS-406 @disruptive
+    @self-healing @BS-406 @disruptive @id.438
     Scenario: Keys and models work again by themselves when the cache is empty
       When the whole cache is emptied
       Then customers are served again within 15 seconds

@@ -5,12 +5,12 @@ Feature: Readiness of the platform for models
 
   Rule: One check says whether every part really works
 
-    @BS-602 @smoke @critical
+    @BS-602 @smoke @critical @id.439
     Scenario: Every part of the platform answers a real request
       When the operator runs the health check of the platform
       Then the health check shows within 60 seconds that every part works
 
-    @BS-602 @disruptive @needs.fault_proxy
+    @BS-602 @disruptive @needs.fault_proxy @id.440
     Scenario: When two parts fail, the health check names both
       The status pages of both parts stay green meanwhile.
 
@@ -21,7 +21,7 @@ Feature: Readiness of the platform for models
 
   Rule: The Dapr sidecars of the services work
 
-    @BS-346
+    @BS-346 @id.441
     Scenario: Every sidecar is healthy, has its components, and shares stored values
       A Dapr sidecar is a helper program beside a service. Its components store values and pass on messages by topic.
       The example profile lists the components "messages" and "state", and the topic "budAppMessages".

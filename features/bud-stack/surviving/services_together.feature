@@ -6,7 +6,7 @@ Feature: Services working together
 
   Rule: A workflow is started exactly once
 
-    @BS-341
+    @BS-341 @id.442
     Scenario Outline: Submitting the form for <a cluster or model> twice starts only one workflow
       Given the operator has filled in the form for <a cluster or model>
       When the operator submits the form twice
@@ -19,7 +19,7 @@ Feature: Services working together
         | a cluster          |
         | a model            |
 
-    @BS-341 @disruptive @needs.fault_proxy
+    @BS-341 @disruptive @needs.fault_proxy @id.443
     Scenario Outline: The workflow for <a cluster or model> runs once although an answer of the cluster service is lost
       Given the operator has filled in the form for <a cluster or model>
       When the next answer of the cluster service is lost
@@ -35,7 +35,7 @@ Feature: Services working together
 
   Rule: People are told when a service is down, and lose nothing
 
-    @self-healing @BS-342 @disruptive
+    @self-healing @BS-342 @disruptive @id.444
     Scenario Outline: The operator can continue when the <service> is back
       Given the operator has filled in the form for <a cluster or model>
       When every pod of the <service> is stopped for up to 30 seconds
@@ -51,7 +51,7 @@ Feature: Services working together
         | simulator       | a model            | chooses the cluster again |
         | model service   | a cloud model      | submits the form          |
 
-    @self-healing @BS-342 @disruptive
+    @self-healing @BS-342 @disruptive @id.445
     Scenario Outline: Questions are answered, and recorded later, when <a service or table> is <stopped or locked>
       Only the request for the usage is refused. "No requests fail" is about the questions.
 
@@ -70,7 +70,7 @@ Feature: Services working together
 
   Rule: Every progress message arrives
 
-    @self-healing @BS-345 @disruptive
+    @self-healing @BS-345 @disruptive @id.446
     Scenario Outline: No progress message is lost when <the application or its record> is <stopped or locked>
       Given no service is starting or stopping
       When the operator deploys a model that starts slowly
@@ -83,14 +83,14 @@ Feature: Services working together
         | every pod of the application  | stopped           |
         | the record of the workflow    | locked            |
 
-    @BS-345 @smoke
+    @BS-345 @smoke @id.447
     Scenario: Unreadable messages are set aside, and change nothing
       Given the operator has added a cloud model
       When the application gets two unreadable messages
       Then both messages are moved to the dead-letter queue within 30 seconds
       And nothing stored has changed
 
-    @BS-345
+    @BS-345 @id.448
     Scenario: Unreadable messages do not delay other messages
       Given the operator has added a cloud model
       When the application gets two unreadable messages

@@ -5,7 +5,7 @@ Feature: Monitoring
 
   Rule: Metrics count everything exactly once
 
-    @HD-381 @serial @needs.instance_access
+    @HD-381 @serial @needs.instance_access @id.195
     Scenario: Requests, errors and sales are counted exactly
       Given 10 pieces of a product are in stock at 45.00
       When customers open pages and place orders, some valid and some invalid
@@ -14,7 +14,7 @@ Feature: Monitoring
 
   Rule: Logs are easy to search and contain no secrets
 
-    @HD-401 @smoke
+    @HD-401 @smoke @id.196
     Scenario: The logs show every problem, and no customer data
       Given 2 pieces of a product are in stock at 45.00
       When customers open pages and place orders, some valid and some invalid

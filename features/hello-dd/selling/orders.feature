@@ -7,7 +7,7 @@ Feature: Orders
 
   Rule: A confirmed order has the right total, and reserves exactly the ordered pieces
 
-    @journey @HD-141 @smoke @critical
+    @journey @HD-141 @smoke @critical @id.202
     Scenario: Two pieces at 45.00 cost 90.00
       Given 10 pieces of a product are in stock at 45.00
       When a customer buys 2 pieces
@@ -15,14 +15,14 @@ Feature: Orders
       And 8 pieces are left
       And the database has the sale exactly as confirmed
 
-    @HD-141
+    @HD-141 @id.203
     Scenario: Fifty orders at the same moment get fifty different order numbers
       Given 50 pieces of a product are in stock at 45.00
       When 50 customers buy 1 piece each at the same moment
       Then exactly 50 sales are confirmed
       And 0 pieces are left
 
-    @HD-142 @critical
+    @HD-142 @critical @id.204
     Scenario: An order for one piece too many is refused, and one for the last pieces is confirmed
       Given 10 pieces of a product are in stock at 45.00
       When a customer buys 11 pieces
@@ -32,7 +32,7 @@ Feature: Orders
       Then the sale costs 450.00
       And 0 pieces are left
 
-    @HD-143 @critical
+    @HD-143 @critical @id.205
     Scenario: Twenty customers compete for the last five pieces, and exactly five get one
       Given 5 pieces of a product are in stock at 45.00
       When 20 customers buy 1 piece each at the same moment
@@ -40,7 +40,7 @@ Feature: Orders
       And the other sales are refused because too little is in stock
       And 0 pieces are left
 
-    @HD-147
+    @HD-147 @id.206
     Scenario: Orders with a mistake are refused before anything is reserved
       Given a product is in stock
       When a customer tries one sale for each of these mistakes:
@@ -61,13 +61,13 @@ Feature: Orders
     Background:
       Given a product is in stock
 
-    @journey @HD-141
+    @journey @HD-141 @id.207
     Scenario: Two pieces cost twice the price
       When a customer buys 2 pieces
       Then the sale costs 2 times the price of the product
       And the stock has gone down by 2 pieces
 
-    @HD-142
+    @HD-142 @id.208
     Scenario: An order for more than is in stock changes nothing
       When a customer buys one piece more than is in stock
       Then the order is refused, and the customer is told how many pieces are left
@@ -75,7 +75,7 @@ Feature: Orders
 
   Rule: An order that fails gives all its pieces back
 
-    @HD-144 @critical @disruptive @needs.fault_proxy
+    @HD-144 @critical @disruptive @needs.fault_proxy @id.209
     Scenario: The pieces are back in stock before the customer is told
       Given a product is in stock
       When the price service fails for up to 20 seconds
@@ -83,7 +83,7 @@ Feature: Orders
       Then the request is refused because the price service fails
       And the stock is as before
 
-    @self-healing @HD-144 @disruptive @needs.fault_proxy
+    @self-healing @HD-144 @disruptive @needs.fault_proxy @id.210
     Scenario: Pieces that cannot be given back at once are given back later
       Given 10 pieces of a product are in stock at 45.00
       When the price service fails for up to 20 seconds
@@ -97,7 +97,7 @@ Feature: Orders
     Background:
       Given a product is in stock
 
-    @HD-146 @critical
+    @HD-146 @critical @id.211
     Scenario Outline: An order that is sent twice <timing> is carried out once
       When a customer sends one order for 2 pieces twice, <timing>
       Then the customer gets the same receipt twice
@@ -108,13 +108,13 @@ Feature: Orders
         | one after the other |
         | at the same moment  |
 
-    @HD-261 @needs.fault_proxy
+    @HD-261 @needs.fault_proxy @id.212
     Scenario: An order that is refused is not tried again by the store
       When a customer buys one piece more than is in stock
       Then the order is refused, and the customer is told how many pieces are left
       And the stock service was called once for each request
 
-    @HD-146 @disruptive @needs.fault_proxy
+    @HD-146 @disruptive @needs.fault_proxy @id.213
     Scenario: Pieces are reserved only once, even when the answer of the stock service is lost
       When the next answer of the stock service is lost
       And a customer buys 2 pieces

@@ -10,12 +10,12 @@ Feature: Stock reports
     Background:
       Given a product is in stock
 
-    @journey @HD-181 @smoke @critical
+    @journey @HD-181 @smoke @critical @id.226
     Scenario: A report has the right numbers
       When the manager orders a stock report
       Then the report is finished with the right numbers within 60 seconds
 
-    @HD-181
+    @HD-181 @id.227
     Scenario Outline: A report with <mistake> is refused
       When the manager orders a stock report with <mistake>
       Then the request is refused because it contains a mistake
@@ -25,7 +25,7 @@ Feature: Stock reports
         | an end before its start |
         | an unknown report type  |
 
-    @self-healing @HD-183 @disruptive @needs.fault_proxy
+    @self-healing @HD-183 @disruptive @needs.fault_proxy @id.228
     Scenario: A report is finished once, even when its worker is killed
       Given the report worker is busy with a stock report
       When a pod of the report worker is killed without warning
@@ -33,7 +33,7 @@ Feature: Stock reports
 
   Rule: A report that cannot be made is marked as failed, with the reason
 
-    @HD-182 @disruptive @needs.fault_proxy
+    @HD-182 @disruptive @needs.fault_proxy @id.229
     Scenario: Without the stock service a report fails, and the next one succeeds
       Given a product is in stock
       When the stock service fails for up to 30 seconds

@@ -9,7 +9,7 @@ Feature: Crashes and releases
     Background:
       Given customers are buying
 
-    @failover @self-healing @HD-361 @critical @disruptive
+    @failover @self-healing @HD-361 @critical @disruptive @id.234
     Scenario Outline: Customers can buy again soon after a pod of the <service> is killed
       When a pod of the <service> is killed without warning
       Then customers can buy again within 5 seconds
@@ -26,13 +26,13 @@ Feature: Crashes and releases
     Background:
       Given customers are looking at goods
 
-    @HD-363 @disruptive
+    @HD-363 @disruptive @id.235
     Scenario: A new version is deployed while customers look at goods
       When a new version is deployed
       Then the deployment is complete within 2 minutes
       And no requests fail
 
-    @HD-363 @disruptive
+    @HD-363 @disruptive @id.236
     Scenario: A version that cannot be downloaded never replaces one that works
       When a version with a program that cannot be downloaded is deployed
       Then the deployment is reported as stuck within 2 minutes

@@ -9,7 +9,7 @@ Feature: Failing and slow services
 
   Rule: Customers get a clear error message, and a failure never looks like a success
 
-    @HD-221 @critical @disruptive @needs.fault_proxy
+    @HD-221 @critical @disruptive @needs.fault_proxy @id.237
     Scenario Outline: An order is refused clearly when the price service <fails>
       When the price service <fails> for up to 20 seconds
       And a customer buys 2 pieces
@@ -27,7 +27,7 @@ Feature: Failing and slow services
 
   Rule: No customer waits long for a service that hangs
 
-    @HD-241 @critical @disruptive @needs.fault_proxy
+    @HD-241 @critical @disruptive @needs.fault_proxy @id.238
     Scenario Outline: While the <service> hangs, a page takes at most 2 seconds and an order at most 5 seconds
       The last step is about customers who read their old orders. They need neither service, so they are served fast.
       A new order cannot be confirmed while a service hangs, so the stock does not change.
@@ -47,7 +47,7 @@ Feature: Failing and slow services
         | stock service | price |
         | price service | stock |
 
-    @HD-243 @disruptive @needs.fault_proxy
+    @HD-243 @disruptive @needs.fault_proxy @id.239
     Scenario: A network delay of half a second makes pages half a second slower and breaks nothing
       Given customers are looking at goods
       When the stock service answers 500 milliseconds late for 15 seconds
@@ -56,7 +56,7 @@ Feature: Failing and slow services
 
   Rule: A failed call is repeated exactly once
 
-    @HD-261 @disruptive @needs.fault_proxy
+    @HD-261 @disruptive @needs.fault_proxy @id.240
     Scenario Outline: Nobody notices that one call <fails>
       When the next call to the price service <fails>
       And a customer opens the page of the product
@@ -69,7 +69,7 @@ Feature: Failing and slow services
         | is refused       |
         | is cut off       |
 
-    @HD-261 @disruptive @needs.fault_proxy
+    @HD-261 @disruptive @needs.fault_proxy @id.241
     Scenario: Nobody notices when every second call to a service fails
       Engineers call this flapping. No two calls in a row fail, so the gateway must keep calling the service.
 
@@ -77,7 +77,7 @@ Feature: Failing and slow services
       And 20 customers open the page of the product one after the other
       Then the right stock and price are shown
 
-    @HD-261 @disruptive @needs.fault_proxy
+    @HD-261 @disruptive @needs.fault_proxy @id.242
     Scenario: A service that fails all the time is called only twice for one page
       When the price service cannot be reached for up to 20 seconds
       And a customer opens the page of the product

@@ -5,7 +5,7 @@ Feature: Rush hour
 
   Rule: A hundred customers at once are served fast
 
-    @HD-321 @disruptive @needs.load_generator
+    @HD-321 @disruptive @needs.load_generator @id.247
     Scenario: Almost all pages take less than half a second when a hundred customers come
       A customer opens two pages a second. The number of customers grows for a minute and a half.
       A page with wrong content counts as a failed request.

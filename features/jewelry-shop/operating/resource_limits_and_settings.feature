@@ -7,13 +7,13 @@ Feature: Resource limits and settings
 
   Rule: The system gets its quota of CPU, memory and storage, and no more
 
-    @JS-1051 @smoke
+    @JS-1051 @smoke @id.110
     Scenario: The system's quota is set and enforced
       Then the system has this quota, unless the profile sets other values:
         | pods | CPU cores | memory in GiB | storage in GiB |
         | 30   | 20        | 6             | 5              |
 
-    @JS-1051
+    @JS-1051 @id.111
     Scenario Outline: A pod that needs <too much> is refused
       When a pod that needs <too much> is started
       Then the request is refused because it needs too much
@@ -25,12 +25,12 @@ Feature: Resource limits and settings
         | more CPU time than one pod may have |
         | more than the whole system may have |
 
-    @JS-1051
+    @JS-1051 @id.112
     Scenario: A pod that does not say what it needs gets the default limits
       When a pod that does not say what it needs is started
       Then the pod may use 20 % of a CPU core and 128 MiB of memory, unless the profile sets other values
 
-    @JS-1052
+    @JS-1052 @id.113
     Scenario: The quota is large enough for the busiest day
       On that day the application runs with its maximum number of pods.
       There must also be room to update every part at the same time.
@@ -39,7 +39,7 @@ Feature: Resource limits and settings
 
   Rule: Every setting and every password is there, and in use
 
-    @JS-1053 @smoke
+    @JS-1053 @smoke @id.114
     Scenario: Every setting and password is there, and none is easy to guess
       A placeholder is an example value that nobody has replaced, such as "changeme".
 
@@ -47,7 +47,7 @@ Feature: Resource limits and settings
       And the key that protects sign-ins has at least 50 characters
       And no password and no other secret can be read in the settings
 
-    @JS-1053 @needs.exec
+    @JS-1053 @needs.exec @id.115
     Scenario: Every pod works with the current settings and passwords
       Then every pod uses the current passwords
       And every pod uses the current settings

@@ -7,14 +7,14 @@ Feature: Background work
 
   Rule: Background work is finished in time and exactly once, whatever happens to a worker
 
-    @journey @JS-401 @smoke @critical
+    @journey @JS-401 @smoke @critical @id.116
     Scenario: A valuation of the stock is finished with the right sum
       Given "Goldregen" has 12 kinds of rings in stock
       When the owner orders a valuation of the stock
       Then the valuation is finished with the right sum within 15 seconds
       And every kind of ring was valued exactly once
 
-    @journey @JS-402
+    @journey @JS-402 @id.117
     Scenario: Every sale gets exactly one receipt and counts once in the total of the day
       Given "Goldregen" has 40 rings at 750.00 in stock
       When the salesperson makes 12 sales
@@ -22,7 +22,7 @@ Feature: Background work
       And the total of the day is right within 10 seconds
       And receipts and total stay the same afterwards
 
-    @self-healing @JS-403 @critical @disruptive
+    @self-healing @JS-403 @critical @disruptive @id.118
     Scenario Outline: A valuation is finished once, even when <worker> is killed without warning
       Given "Goldregen" has 12 kinds of rings in stock
       And a background worker is busy with a long valuation of the stock
@@ -35,7 +35,7 @@ Feature: Background work
         | the busy background worker                |
         | one process of the busy background worker |
 
-    @self-healing @JS-405 @disruptive
+    @self-healing @JS-405 @disruptive @id.119
     Scenario: A background worker that hangs is restarted, and the others keep working
       Given the owner of "Goldregen" keeps ordering valuations of the stock
       When a background worker hangs
@@ -44,13 +44,13 @@ Feature: Background work
 
   Rule: The gold price is updated regularly, and the updates soon continue after a failure
 
-    @JS-404
+    @JS-404 @id.120
     Scenario: The gold price is updated exactly once every 10 seconds
       Given the shop "Goldregen" is open
       Then the gold price never gets older than 20 seconds
       And the gold price is updated exactly once every 10 seconds
 
-    @self-healing @JS-404 @disruptive
+    @self-healing @JS-404 @disruptive @id.121
     Scenario: The gold price is up to date again soon after its scheduler was shut down
       Given the shop "Goldregen" is open
       When a pod of the scheduler is shut down

@@ -7,7 +7,7 @@ Feature: Complete shop journey
 
   Rule: A new shop is ready to sell within half a minute
 
-    @JS-201 @smoke @needs.exec @needs.instance_access
+    @JS-201 @smoke @needs.exec @needs.instance_access @id.122
     Scenario: The shop is ready as soon as it is created
       Ready means that every pod can sell, and that the database fits the installed version.
 
@@ -15,14 +15,14 @@ Feature: Complete shop journey
       Then the shop is ready to sell
       And the database has the shop exactly as confirmed
 
-    @JS-202 @smoke @critical
+    @JS-202 @smoke @critical @id.123
     Scenario: The platform administrator creates a shop with a branch and a till
       When the platform administrator creates the shop "Goldregen"
       Then the shop is open within 30 seconds
       And the owner sees exactly one branch and one till
       And the database has the shop exactly as confirmed
 
-    @JS-202 @smoke
+    @JS-202 @smoke @id.124
     Scenario: A second shop under the same short name is refused and leaves nothing behind
       Given the shop "Goldregen" is open
       When the platform administrator creates another shop under the same short name
@@ -31,7 +31,7 @@ Feature: Complete shop journey
 
   Rule: The staff of a shop can sign in, and all see the same stock
 
-    @JS-203 @smoke
+    @JS-203 @smoke @id.125
     Scenario Outline: The <person> of a new shop signs in and is recognised
       Given the shop "Goldregen" is open
       When the <person> signs in
@@ -43,7 +43,7 @@ Feature: Complete shop journey
         | owner       |
         | salesperson |
 
-    @JS-204 @smoke
+    @JS-204 @smoke @id.126
     Scenario: A ring that the owner adds is found by a colleague within seconds
       Given the shop "Goldregen" is open
       When the owner adds a ring to the stock:
@@ -56,7 +56,7 @@ Feature: Complete shop journey
       Then the salesperson finds the ring within 2 seconds
       And the database has the ring exactly as confirmed
 
-    @JS-204 @smoke
+    @JS-204 @smoke @id.127
     Scenario Outline: A ring with <mistake> is refused and changes nothing
       Given "Goldregen" has 10 rings at 750.00 in stock
       When the owner adds a ring with <mistake> to the stock
@@ -70,7 +70,7 @@ Feature: Complete shop journey
 
   Rule: A sale is completed once, with the right sums
 
-    @JS-205 @smoke @critical
+    @JS-205 @smoke @critical @id.128
     Scenario: A ring of 750.00 is sold for 825.00 with ten percent tax
       Given "Goldregen" has 10 rings at 750.00 in stock
       When the salesperson sells 1 ring at 10 % tax
@@ -79,14 +79,14 @@ Feature: Complete shop journey
         | 750.00   | 75.00 | 825.00 |
       And the sale gets a number that no other sale has
 
-    @JS-206 @smoke @critical
+    @JS-206 @smoke @critical @id.129
     Scenario: A sale reduces the stock and is stored as it was confirmed
       Given "Goldregen" has 10 rings at 750.00 in stock
       When the salesperson sells 1 ring at 10 % tax
       Then 9 rings are left
       And the database has the sale exactly as confirmed
 
-    @JS-207
+    @JS-207 @id.130
     Scenario: Two new shops, one after the other, soon make their first sale
       A second shop shows that the first one did not succeed by chance.
 

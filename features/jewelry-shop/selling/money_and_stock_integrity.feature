@@ -6,7 +6,7 @@ Feature: Money and stock integrity
 
   Rule: No ring is sold twice, and a refused sale leaves nothing behind
 
-    @JS-352 @smoke @critical
+    @JS-352 @smoke @critical @id.131
     Scenario: Eight tills compete for the last three rings, and exactly three sales succeed
       Given "Goldregen" has 3 rings at 750.00 in stock
       And "Goldregen" has 8 tills
@@ -15,7 +15,7 @@ Feature: Money and stock integrity
       And the other sales are refused because too little is in stock
       And 0 rings are left
 
-    @JS-353
+    @JS-353 @id.132
     Scenario: Sales with a mistake are refused, and the next good one succeeds
       Given "Goldregen" has 10 rings at 750.00 in stock
       When the salesperson tries one sale for each of these mistakes:
@@ -39,7 +39,7 @@ Feature: Money and stock integrity
 
   Rule: Money and stock are right to the cent and to the piece
 
-    @JS-351
+    @JS-351 @id.133
     Scenario Outline: A sale of <goods> with <discount> discount and <tax> tax costs <total>
       Given the shop "Goldregen" is open
       When the salesperson sells <goods> with <discount> discount at <tax> tax
@@ -60,7 +60,7 @@ Feature: Money and stock integrity
         | 1 x 750.00 less 0.01, 4 x 0.25  | no       | 0 %    | 750.99 |
         | 1 x 50.00                       | 100 %    | 10 %   | 0.00   |
 
-    @journey @JS-354
+    @journey @JS-354 @id.134
     Scenario: After a busy day, stock and money match the sales
       Given "Goldregen" has 3 rings at 750.00 in stock
       And "Goldregen" has 8 tills

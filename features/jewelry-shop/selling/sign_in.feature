@@ -7,12 +7,12 @@ Feature: Sign-in
 
   Rule: One sign-in is valid in the whole shop
 
-    @JS-251 @smoke @critical @needs.instance_access
+    @JS-251 @smoke @critical @needs.instance_access @id.138
     Scenario: A platform administrator who signs in at one pod is signed in at all of them
       When the platform administrator signs in at each pod, one after the other
       Then each of these sign-ins is valid at every pod
 
-    @JS-251 @needs.instance_access
+    @JS-251 @needs.instance_access @id.139
     Scenario Outline: A shop's <person> who signs in at one pod is signed in at all of them
       Given the shop "Goldregen" is open
       When the <person> signs in at each pod, one after the other
@@ -25,7 +25,7 @@ Feature: Sign-in
 
   Rule: Nobody gets in without the right name, the right password and a genuine sign-in
 
-    @JS-252
+    @JS-252 @id.140
     Scenario Outline: Nobody can sign in with <credentials>
       Given the shop "Goldregen" is open
       When somebody tries to use the shop as its owner with <credentials>
@@ -45,7 +45,7 @@ Feature: Sign-in
         | no password                                   | the name or password is missing |
         | no name                                       | the name or password is missing |
 
-    @JS-252 @critical
+    @JS-252 @critical @id.141
     Scenario Outline: Nobody can view, sell or change the stock with <credentials>
       Given "Goldregen" has 10 rings at 750.00 in stock
       When somebody tries to use the shop as its owner with <credentials>

@@ -9,24 +9,24 @@ Feature: Tenant isolation
 
   Rule: A shop sees only its own goods, sales and branches
 
-    @JS-301 @smoke @critical
+    @JS-301 @smoke @critical @id.142
     Scenario: Lists and searches show each shop all of its own data, and nothing else
       When each shop opens all its lists and searches for goods
       Then each shop sees only its own data
 
-    @JS-301
+    @JS-301 @id.143
     Scenario: The database itself keeps the shops apart
       Its access rules apply even when the application has a bug.
       Then the database protects the data of each shop from all other shops
 
-    @JS-305
+    @JS-305 @id.144
     Scenario: Two busy shops never receive each other's answers
       When both shops search, view goods, park baskets and sell at the same time
       Then each shop sees only its own data
 
   Rule: A shop cannot use what belongs to another one
 
-    @JS-302 @critical
+    @JS-302 @critical @id.145
     Scenario Outline: Nobody can <use> a ring of another shop, even with the ring's ID
       When "Silberquell" tries to <use> a ring of "Goldregen"
       Then the request is refused because the shop has no such ring
@@ -38,7 +38,7 @@ Feature: Tenant isolation
         | sell                |
         | change the stock of |
 
-    @JS-303
+    @JS-303 @id.146
     Scenario Outline: Nobody can add a ring to the <part> of another shop, under the name of either shop
       When "Silberquell" adds a ring to the <part> of "Goldregen" and names "<owner>" as its owner
       Then the request is refused because it contains a mistake
@@ -57,7 +57,7 @@ Feature: Tenant isolation
 
   Rule: A suspended shop is locked out at once, and nobody else is
 
-    @JS-304 @needs.instance_access
+    @JS-304 @needs.instance_access @id.147
     Scenario: A suspended shop cannot do anything, while another shop keeps selling
       Given the staff of both shops are at work
       When the platform administrator suspends the shop "Goldregen"

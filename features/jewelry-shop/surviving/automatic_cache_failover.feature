@@ -8,13 +8,13 @@ Feature: Baskets and sign-ins survive the loss of a cache server
 
   Rule: In normal operation the cache has exactly one primary
 
-    @JS-601 @smoke @critical
+    @JS-601 @smoke @critical @id.148
     Scenario: All cache servers agree on which one is the primary
       Two primaries would each hold different baskets and sign-ins.
       Then the cache has exactly one primary
       And the cache has 2 replicas that follow the primary
 
-    @JS-601
+    @JS-601 @id.149
     Scenario: A parked basket is kept on the primary cache server
       Given the shop "Goldregen" is open
       When the salesperson parks a basket
@@ -22,7 +22,7 @@ Feature: Baskets and sign-ins survive the loss of a cache server
 
   Rule: The cache loses nothing that it has confirmed
 
-    @JS-602 @critical @disruptive
+    @JS-602 @critical @disruptive @id.150
     Scenario Outline: The cache works again soon after its primary <fails>
       Given data is being saved in the cache all the time
       When the primary cache server <fails>
@@ -34,7 +34,7 @@ Feature: Baskets and sign-ins survive the loss of a cache server
         | crashes                   |
         | is killed without warning |
 
-    @self-healing @JS-701 @critical @disruptive
+    @self-healing @JS-701 @critical @disruptive @id.151
     Scenario: A parked basket survives the loss of each cache server in turn
       The next server is lost as soon as the one before it is back.
 
@@ -44,14 +44,14 @@ Feature: Baskets and sign-ins survive the loss of a cache server
       Then the cache is healthy again within 60 seconds
       And the parked basket is still there
 
-    @JS-607 @disruptive
+    @JS-607 @disruptive @id.152
     Scenario: Without its replicas the cache soon refuses writes
       Given data is being saved in the cache all the time
       When every replica of the cache stops answering for 10 seconds
       Then the cache refuses writes within 5 seconds
       And the cache accepts writes again within 30 seconds
 
-    @self-healing @JS-604 @disruptive
+    @self-healing @JS-604 @disruptive @id.153
     Scenario: A former primary of the cache restarts as a replica, and never as a second primary
       When a former primary of the cache is killed without warning
       Then there was never more than one primary cache server
@@ -61,7 +61,7 @@ Feature: Baskets and sign-ins survive the loss of a cache server
 
     A sale needs only the database, so the application must not wait long for the cache.
 
-    @JS-603 @JS-605 @critical @disruptive
+    @JS-603 @JS-605 @critical @disruptive @id.154
     Scenario: Sales continue while another cache server takes over
       Given customers are buying
       When the primary cache server stops answering for 20 seconds
@@ -71,7 +71,7 @@ Feature: Baskets and sign-ins survive the loss of a cache server
       And 95 % of the served customers waited at most 2 seconds
       And no pod of the application was taken out of service
 
-    @JS-605 @disruptive
+    @JS-605 @disruptive @id.155
     Scenario: Sales continue while the whole cache is down
       Given customers are buying
       When every cache server stops answering for 20 seconds
@@ -79,14 +79,14 @@ Feature: Baskets and sign-ins survive the loss of a cache server
       And 95 % of the served customers waited at most 2 seconds
       And no pod of the application was taken out of service
 
-    @JS-606 @disruptive
+    @JS-606 @disruptive @id.156
     Scenario: Nobody has to sign in again when the primary cache server does not answer
       Given the owner of "Goldregen" is signed in on the website
       When the primary cache server stops answering for 30 seconds
       Then the owner is recognised within 12 seconds
       And the sign-in is still there
 
-    @JS-608 @disruptive
+    @JS-608 @disruptive @id.157
     Scenario: Background jobs are finished exactly once when the primary cache server does not answer
       Given the owner of "Goldregen" keeps ordering valuations of the stock
       When the primary cache server stops answering for 20 seconds

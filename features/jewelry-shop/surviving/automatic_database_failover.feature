@@ -8,13 +8,13 @@ Feature: Sales survive the loss of a database server
 
   Rule: In normal operation there is exactly one primary
 
-    @JS-501 @smoke @critical
+    @JS-501 @smoke @critical @id.158
     Scenario: All database servers agree on which one is the primary
       Two primaries could each sell the same ring.
       Then the database has exactly one primary
       And the database has 2 replicas that follow the primary
 
-    @JS-501
+    @JS-501 @id.159
     Scenario: Every new sale is copied within seconds
       Given "Goldregen" has 10 rings at 750.00 in stock
       When the salesperson sells 1 ring at 10 % tax
@@ -26,7 +26,7 @@ Feature: Sales survive the loss of a database server
     Background:
       Given customers are buying
 
-    @JS-502 @critical @disruptive
+    @JS-502 @critical @disruptive @id.160
     Scenario Outline: Customers can buy again soon after the primary database <fails>
       When the primary database <fails>
       Then customers can buy again within 30 seconds
@@ -39,7 +39,7 @@ Feature: Sales survive the loss of a database server
         | crashes                   |
         | is killed without warning |
 
-    @JS-503 @JS-505 @disruptive
+    @JS-503 @JS-505 @disruptive @id.161
     Scenario: A replica takes over when the primary does not answer
       Given every part of the shop is busy
       When the primary database hangs for 45 seconds
@@ -48,7 +48,7 @@ Feature: Sales survive the loss of a database server
       And every part of the shop uses the new primary within 10 seconds
       And every confirmed sale is stored exactly once
 
-    @JS-504 @critical @disruptive
+    @JS-504 @critical @disruptive @id.162
     Scenario: No confirmed sale is lost when the primary is killed and then every database server is restarted
       When the primary database is killed without warning
       Then the database is healthy again within 120 seconds
@@ -56,13 +56,13 @@ Feature: Sales survive the loss of a database server
       When every database server is restarted
       Then every confirmed sale is stored exactly once
 
-    @self-healing @JS-504 @disruptive @needs.sized_volumes
+    @self-healing @JS-504 @disruptive @needs.sized_volumes @id.163
     Scenario: No confirmed sale is lost when the disk of the primary is full
       When the disk of the primary database is full for 30 seconds
       Then the database is healthy again within 120 seconds
       And every confirmed sale is stored exactly once
 
-    @JS-510 @disruptive
+    @JS-510 @disruptive @id.164
     Scenario: Customers can buy again even when the new primary is lost as well
       When the primary database hangs for 60 seconds
       And the new primary database crashes
@@ -76,7 +76,7 @@ Feature: Sales survive the loss of a database server
     Background:
       Given customers are buying
 
-    @JS-508 @disruptive
+    @JS-508 @disruptive @id.165
     Scenario: There is only one primary even when Patroni on the primary hangs
       When Patroni on the primary database hangs for 60 seconds
       Then the database is healthy again within 120 seconds
@@ -84,7 +84,7 @@ Feature: Sales survive the loss of a database server
       And there was never more than one primary database
       And customers can buy again within 30 seconds
 
-    @JS-506 @disruptive
+    @JS-506 @disruptive @id.166
     Scenario: A former primary discards what it stored after it was replaced
       When Patroni on the primary database hangs for 45 seconds
       And the former primary stores unconfirmed writes
@@ -98,7 +98,7 @@ Feature: Sales survive the loss of a database server
     Background:
       Given customers are buying
 
-    @JS-507 @disruptive
+    @JS-507 @disruptive @id.167
     Scenario: A planned change of primary interrupts sales for five seconds at most
       When the primary database hands over to a replica
       Then customers can buy again within 5 seconds
@@ -106,7 +106,7 @@ Feature: Sales survive the loss of a database server
       And the database is healthy again within 120 seconds
       And every confirmed sale is stored exactly once
 
-    @JS-509 @disruptive
+    @JS-509 @disruptive @id.168
     Scenario Outline: Customers can buy again soon after the <first or second> replica of the database hangs
       When the <first or second> replica of the database hangs for 40 seconds
       Then customers can buy again within 10 seconds

@@ -10,7 +10,7 @@ Feature: Automatic recovery from a total outage
     Background:
       Given customers are buying
 
-    @JS-1151 @critical @destructive
+    @JS-1151 @critical @destructive @id.169
     Scenario: Nothing is missing after every part was killed at the same moment
       Given the salesperson has signed in on the website and parked a basket
       When every part of the system is killed without warning
@@ -20,7 +20,7 @@ Feature: Automatic recovery from a total outage
       And the sign-in is still there
       And the parked basket is still there
 
-    @JS-1151 @destructive @needs.node_power
+    @JS-1151 @destructive @needs.node_power @id.170
     Scenario: Nothing is missing after a power cut
       Given the salesperson has signed in on the website and parked a basket
       When every node is without power for 20 seconds
@@ -34,7 +34,7 @@ Feature: Automatic recovery from a total outage
 
     All scenarios with a failure also check this when they end.
 
-    @JS-1152 @disruptive
+    @JS-1152 @disruptive @id.171
     Scenario: The shop recovers from a planned restart, and from a crash
       Given customers are buying
       When a pod of the cache is shut down

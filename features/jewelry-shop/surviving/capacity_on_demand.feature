@@ -7,14 +7,14 @@ Feature: Capacity on demand
 
   Rule: The number of pods follows the load, and stays between a minimum and a maximum
 
-    @JS-851 @smoke @critical @needs.metrics
+    @JS-851 @smoke @critical @needs.metrics @id.172
     Scenario: The autoscaler has the right settings, and knows how busy the application is
       Then the autoscaler has these settings, unless the profile sets other values:
         | minimum pods | maximum pods | target CPU in % of reserved | target memory in MiB |
         | 3            | 5            | 300                         | 280                  |
       And the CPU and memory metrics of every pod are at most 60 seconds old
 
-    @self-healing @JS-851 @disruptive @needs.metrics @needs.scale
+    @self-healing @JS-851 @disruptive @needs.metrics @needs.scale @id.173
     Scenario Outline: The autoscaler corrects an application that has <a wrong number of pods>
       When the application is set to <a wrong number of pods>
       Then the number of pods is back between its minimum and maximum within 60 seconds
@@ -24,7 +24,7 @@ Feature: Capacity on demand
         | one pod too few        |
         | one pod too many       |
 
-    @JS-852 @JS-853 @JS-854 @critical @disruptive @needs.metrics @needs.ingress @needs.load_generator
+    @JS-852 @JS-853 @JS-854 @critical @disruptive @needs.metrics @needs.ingress @needs.load_generator @id.174
     Scenario: In a rush, extra pods serve the customers, and stop afterwards
       Given the application runs with its minimum number of pods
       And customers are looking at goods as usual

@@ -10,7 +10,7 @@ Feature: Releases without interruption
     Background:
       Given customers are looking and buying
 
-    @JS-1101 @critical @disruptive @needs.ingress
+    @JS-1101 @critical @disruptive @needs.ingress @id.177
     Scenario: A new version is deployed while customers look and buy
       Given every pod of the application is busy with long requests
       When a new version is deployed
@@ -19,7 +19,7 @@ Feature: Releases without interruption
       And every long request was finished
       And no requests fail
 
-    @JS-1102 @disruptive @needs.ingress
+    @JS-1102 @disruptive @needs.ingress @id.178
     Scenario Outline: The old version keeps serving customers when the new one has <defect>
       When a version with <defect> is deployed
       Then the deployment is reported as stuck within 75 seconds

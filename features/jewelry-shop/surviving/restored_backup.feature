@@ -7,7 +7,7 @@ Feature: A backup that brings the shops back
 
   Rule: The backup is restored within 1 hour, and at most the last 15 minutes are lost
 
-    @JS-703 @critical @disruptive @needs.postgres.restore @needs.network_policies
+    @JS-703 @critical @disruptive @needs.postgres.restore @needs.network_policies @id.179
     Scenario: The backup is restored within 1 hour, with at most 15 minutes lost
       Given data has been written to the database for one backup interval
       When the latest backup is restored next to the live database

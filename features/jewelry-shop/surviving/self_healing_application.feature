@@ -8,7 +8,7 @@ Feature: Self-healing application
 
   Rule: A lost pod is replaced by a working one
 
-    @JS-801 @disruptive
+    @JS-801 @disruptive @id.180
     Scenario Outline: A pod of the <part> that was shut down is replaced within <limit>
       When a pod of the <part> is shut down
       Then the <part> is healthy again within <limit>
@@ -21,7 +21,7 @@ Feature: Self-healing application
         | scheduler         | 60 seconds |
         | Sentinel          | 60 seconds |
 
-    @failover @JS-803 @disruptive @needs.instance_access
+    @failover @JS-803 @disruptive @needs.instance_access @id.181
     Scenario: A pod that hangs is restarted while the others serve the customers
       Given customers are looking at goods at every pod
       When a pod of the application hangs
@@ -31,14 +31,14 @@ Feature: Self-healing application
 
   Rule: Customers hardly notice when a pod is lost
 
-    @failover @JS-802 @critical @disruptive @needs.ingress
+    @failover @JS-802 @critical @disruptive @needs.ingress @id.182
     Scenario: No customer notices a planned restart
       Given customers are looking at goods
       When a pod of the application is shut down
       And a pod of the proxy is shut down
       Then no requests fail
 
-    @failover @JS-802 @disruptive @needs.ingress
+    @failover @JS-802 @disruptive @needs.ingress @id.183
     Scenario: Hardly any customer notices when a pod is killed
       Given customers are looking at goods
       When a pod of the application is killed without warning
@@ -46,14 +46,14 @@ Feature: Self-healing application
       Then at most 1 % of requests fail
       And the shop is never down for longer than 1 second
 
-    @JS-805 @disruptive @needs.evict @needs.ingress
+    @JS-805 @disruptive @needs.evict @needs.ingress @id.184
     Scenario: Maintenance may stop only one pod of each part at a time
       Given customers are looking and buying
       When maintenance tries to stop two pods of the same service at once
       Then the second pod keeps running until the first one is replaced
       And no requests fail
 
-    @failover @JS-806 @destructive @needs.nodes.3 @needs.node_power @needs.ingress
+    @failover @JS-806 @destructive @needs.nodes.3 @needs.node_power @needs.ingress @id.185
     Scenario: When one node is lost, the others serve the customers
       Given a pod of every part runs on a node that may be switched off
       And customers are buying
@@ -68,7 +68,7 @@ Feature: Self-healing application
     Background:
       Given customers are buying
 
-    @JS-804 @critical @destructive
+    @JS-804 @critical @destructive @id.186
     Scenario: Customers are told when the database is down, and can buy as soon as it is back
       Given the health of every pod of the application is being monitored
       When every database server hangs for 40 seconds
@@ -77,7 +77,7 @@ Feature: Self-healing application
       And customers can buy again within 10 seconds after the database is back
       And no pod of the application has restarted
 
-    @JS-804 @destructive @needs.network_policies
+    @JS-804 @destructive @needs.network_policies @id.187
     Scenario: Customers are told when the connection to the database is lost, and can buy as soon as it is back
       Given the health of every pod of the application is being monitored
       When the application is cut off from the database for 30 seconds

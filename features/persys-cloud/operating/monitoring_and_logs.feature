@@ -6,7 +6,7 @@ Feature: Monitoring and logs of the cloud
 
   Rule: The metrics show what has really happened
 
-    @PC-801 @serial
+    @PC-801 @serial @id.296
     Scenario: Requests, workloads and repairs are counted exactly
       Given the metrics of all parts have been read
       And a web server is running
@@ -18,14 +18,14 @@ Feature: Monitoring and logs of the cloud
 
   Rule: Support can follow every order through the logs
 
-    @PC-802 @serial
+    @PC-802 @serial @id.297
     Scenario: Accepted, refused and repaired orders are found by their request IDs
       When a customer has one order accepted, one refused and one repaired
       Then every request can be followed through the logs
       And the logs show the repaired order step by step within 5 seconds, and no error
       And every log line says what happened, when and where
 
-    @PC-802 @smoke
+    @PC-802 @smoke @id.298
     Scenario: The gateway replaces an invalid request ID
       When a customer asks for the workloads with an invalid request ID
       Then every answer has a new request ID
@@ -33,7 +33,7 @@ Feature: Monitoring and logs of the cloud
 
   Rule: No secret is in a log or in an answer
 
-    @PC-213 @critical
+    @PC-213 @critical @id.299
     Scenario: The keys of the platform and of its customers stay secret while they are used
       When a customer orders a workload with a secret and signs in, while strangers send forged requests
       Then no password and no other secret can be read in the logs

@@ -6,13 +6,13 @@ Feature: Readiness of the cloud
 
   Rule: Every part is there and really answers
 
-    @PC-101 @smoke @critical
+    @PC-101 @smoke @critical @id.300
     Scenario: Every part of the cloud answers a real request
       When the operator sends test requests to every part of the cloud
       Then no part of the cloud has a deliberate defect switched on
       And every answer comes within 5 seconds
 
-    @PC-101
+    @PC-101 @id.301
     Scenario: Every part of the cloud has run since it was installed
       The parts include the gateway, the schedulers, the agent on each server, the database and the DNS server.
 
@@ -21,14 +21,14 @@ Feature: Readiness of the cloud
 
   Rule: A part that cannot work says what is missing
 
-    @PC-101 @disruptive
+    @PC-101 @disruptive @id.302
     Scenario: A scheduler that starts without the database is not ready
       When every pod of the database is stopped for up to 50 seconds
       And one scheduler is replaced
       Then only the new scheduler is not ready, and it names what is missing
       And every part is ready again within 15 seconds after the failure has ended
 
-    @PC-101 @disruptive
+    @PC-101 @disruptive @id.303
     Scenario: An agent without its container engine is not ready
       Given a web server is running
       When the container engine of this server hangs for up to 40 seconds
@@ -37,12 +37,12 @@ Feature: Readiness of the cloud
 
   Rule: The platform knows its servers as they are
 
-    @PC-105 @smoke
+    @PC-105 @smoke @id.304
     Scenario: Each server is listed with its real size and labels
       When the operator asks the gateway for the list of servers
       Then each server is listed once as active, with its real address, processors, memory and labels
 
-    @PC-105
+    @PC-105 @id.305
     Scenario: A server cannot register without its address and size
       When a server registers once for each of these mistakes:
         | mistake       |
@@ -53,7 +53,7 @@ Feature: Readiness of the cloud
       And nothing stored has changed
       And a correct request of the same kind is accepted
 
-    @PC-105
+    @PC-105 @id.306
     Scenario: A heartbeat from an unknown server is refused
       When a caller sends the heartbeat of a server that has never registered
       Then the request is refused because there is no such server

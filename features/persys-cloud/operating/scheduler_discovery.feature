@@ -6,13 +6,13 @@ Feature: Finding the schedulers
 
   Rule: Service discovery names the schedulers that work
 
-    @PC-302 @PC-303 @smoke
+    @PC-302 @PC-303 @smoke @id.307
     Scenario: The gateways use exactly the schedulers that service discovery names
       When a customer orders a web server
       Then service discovery names exactly the schedulers that work within 7 seconds
       And every gateway uses the schedulers from service discovery within 7 seconds
 
-    @self-healing @PC-302 @disruptive
+    @self-healing @PC-302 @disruptive @id.308
     Scenario Outline: Service discovery is correct again soon after the leading scheduler <stops or loses its entry>
       When the leading scheduler <stops or loses its entry>
       Then service discovery names exactly the schedulers that work within <limit>
@@ -24,7 +24,7 @@ Feature: Finding the schedulers
 
   Rule: Customers can order while schedulers come and go
 
-    @failover @self-healing @PC-304 @critical @disruptive
+    @failover @self-healing @PC-304 @critical @disruptive @id.309
     Scenario: No order fails when a scheduler crashes
       Given customers are ordering workloads
       When the leading scheduler crashes
@@ -34,7 +34,7 @@ Feature: Finding the schedulers
       And no requests fail
       And no order is lost, duplicated, or carried out although it was refused
 
-    @failover @PC-304 @PC-303 @disruptive
+    @failover @PC-304 @PC-303 @disruptive @id.310
     Scenario: Customers keep ordering while all schedulers are replaced
       Given customers are ordering workloads
       When every scheduler is replaced, one after the other
@@ -45,12 +45,12 @@ Feature: Finding the schedulers
 
   Rule: Only one scheduler repairs at a time
 
-    @failover @PC-305
+    @failover @PC-305 @id.311
     Scenario: All schedulers and the database agree who leads
       Given a web server is running
       Then exactly one scheduler leads in each of 100 checks
 
-    @failover @PC-305 @PC-302 @critical @disruptive
+    @failover @PC-305 @PC-302 @critical @disruptive @id.312
     Scenario: A leader that wakes up again does not repair what its successor has repaired
       The web server is stopped while the leading scheduler hangs.
 
@@ -64,7 +64,7 @@ Feature: Finding the schedulers
 
   Rule: Without service discovery the gateway uses the configured address
 
-    @failover @PC-306 @critical @disruptive
+    @failover @PC-306 @critical @disruptive @id.313
     Scenario: Customers keep ordering at new schedulers while the DNS server is down
       Given customers are ordering workloads
       When the DNS server is stopped
@@ -75,7 +75,7 @@ Feature: Finding the schedulers
       And customers are served again within 5 seconds
       And no order is lost, duplicated, or carried out although it was refused
 
-    @failover @PC-306 @disruptive
+    @failover @PC-306 @disruptive @id.314
     Scenario: Customers keep ordering while the DNS server answers but knows no names
       Given customers are ordering workloads
       When the DNS server forgets every name
@@ -85,7 +85,7 @@ Feature: Finding the schedulers
       And customers are served again within 5 seconds
       And no order is lost, duplicated, or carried out although it was refused
 
-    @PC-306 @disruptive
+    @PC-306 @disruptive @id.315
     Scenario: A gateway that knows no scheduler at all says so and stays up
       Given customers are ordering workloads
       When the gateway loses its configured address

@@ -6,7 +6,7 @@ Feature: Trusted connections
 
   Rule: Only a certificate of the platform opens the gateway
 
-    @PC-201 @PC-111 @PC-213 @critical
+    @PC-201 @PC-111 @PC-213 @critical @id.316
     Scenario Outline: The gateway does not answer somebody with <credentials>
       When a stranger orders at the gateway with <credentials>
       Then the request is refused because the certificate is not valid
@@ -26,12 +26,12 @@ Feature: Trusted connections
 
   Rule: A false gateway or scheduler is recognised
 
-    @PC-202 @smoke
+    @PC-202 @smoke @id.317
     Scenario: Gateways and schedulers can prove their own names, and no other
       When a client checks the certificate of every gateway and scheduler
       Then each certificate is valid for its owner's name, and for no other name
 
-    @PC-202 @critical @disruptive
+    @PC-202 @critical @disruptive @id.318
     Scenario Outline: No order reaches a false scheduler with <certificate>
       When a false scheduler with <certificate> is announced
       And a customer sends one order ten times, one after the other
@@ -46,7 +46,7 @@ Feature: Trusted connections
 
   Rule: Customers cannot bypass the gateway
 
-    @PC-203 @PC-213
+    @PC-203 @PC-213 @id.319
     Scenario Outline: A scheduler takes no order from somebody with <credentials>
       When a stranger orders directly at a scheduler with <credentials>
       Then the request is refused because <reason>
@@ -62,21 +62,21 @@ Feature: Trusted connections
         | an expired certificate             | the certificate is not valid |
         | the certificate of a customer      | only the gateway may call    |
 
-    @PC-203
+    @PC-203 @id.320
     Scenario: The port for agents takes no orders
       When a stranger orders at the open port of a scheduler with no encryption
       Then the request is refused because this port takes no orders
       And nothing stored has changed
       And a correct request of the same kind is accepted
 
-    @PC-203
+    @PC-203 @id.321
     Scenario: A customer cannot order as somebody else
       When a customer orders under a false name
       Then the scheduler logs the order under the customer's real name
 
   Rule: Schedulers and agents accept only signed messages
 
-    @PC-205 @PC-213 @critical
+    @PC-205 @PC-213 @critical @id.322
     Scenario Outline: Nobody can forge a <message> to <addressee>
       When a caller sends one <message> to <addressee> for each of these mistakes:
         | mistake                                       |
@@ -98,7 +98,7 @@ Feature: Trusted connections
         | registration | a scheduler |
         | heartbeat    | a scheduler |
 
-    @PC-205
+    @PC-205 @id.323
     Scenario Outline: A server cannot send the <message> of another one
       When a caller sends one <message> to a scheduler for each of these mistakes:
         | mistake                    |
@@ -112,14 +112,14 @@ Feature: Trusted connections
         | registration |
         | heartbeat    |
 
-    @PC-205
+    @PC-205 @id.324
     Scenario: The scheduler signs every command that it sends
       When a customer orders a workload for a test server that records its commands
       Then every command that this server gets has a valid signature
 
   Rule: A signed command works once, and only for a moment
 
-    @PC-206
+    @PC-206 @id.325
     Scenario Outline: An agent does not obey <command>
       When a caller sends <command>
       Then the request is refused because the command was used before, or was not signed just now
@@ -132,7 +132,7 @@ Feature: Trusted connections
         | a command that was signed more than 10 seconds ago   |
         | a command that was signed more than 10 seconds ahead |
 
-    @PC-206 @disruptive
+    @PC-206 @disruptive @id.326
     Scenario: An agent that has restarted does not obey a command from before the restart
       Given a web server is running
       When the agent of this server crashes

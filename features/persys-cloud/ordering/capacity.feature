@@ -7,7 +7,7 @@ Feature: Room on the servers
 
   Rule: A workload runs only on a server that offers what it needs
 
-    @PC-651
+    @PC-651 @id.327
     Scenario Outline: A workload that needs <a label or port> runs on the server that fits
       When a customer orders a workload that needs <a label or port>
       Then every answer comes within 2 seconds
@@ -19,7 +19,7 @@ Feature: Room on the servers
         | a label that only one server has       |
         | a port that is free on only one server |
 
-    @PC-651 @smoke
+    @PC-651 @smoke @id.328
     Scenario: A workload that fits no server is refused, with a reason for each server
       When a customer orders a workload that needs a label that no server has
       Then the request is refused because no server has what the workload needs
@@ -29,7 +29,7 @@ Feature: Room on the servers
 
   Rule: No server takes more than it has room for
 
-    @PC-652 @critical @serial
+    @PC-652 @critical @serial @id.329
     Scenario: When many large orders arrive at once, only those that fit are accepted
       The large orders go straight to the schedulers, with an operator's certificate.
       Below, "these requests" are the orders that do not fit.
@@ -44,7 +44,7 @@ Feature: Room on the servers
 
   Rule: Every server gets its share of the workloads
 
-    @PC-654 @PC-702 @serial
+    @PC-654 @PC-702 @serial @id.330
     Scenario: Equal workloads are spread over all servers, and counted
       Given the metrics of all parts have been read
       When customers order 30 web servers one after the other
@@ -52,7 +52,7 @@ Feature: Room on the servers
       And the fullest server has at most 4 workloads more than the emptiest
       And the metrics show exactly these requests, workloads and repairs
 
-    @PC-654 @PC-105 @disruptive
+    @PC-654 @PC-105 @disruptive @id.331
     Scenario: A server that joins while customers order gets new workloads
       Given customers are ordering workloads
       When a new server joins

@@ -6,7 +6,7 @@ Feature: Signing in with GitHub
 
   Rule: People who sign in see their own repositories
 
-    @journey @PC-221 @smoke
+    @journey @PC-221 @smoke @id.332
     Scenario: A person signs in and sees the repositories that GitHub has
       When a person signs in with GitHub
       Then every answer comes within 5 seconds
@@ -16,7 +16,7 @@ Feature: Signing in with GitHub
 
   Rule: Forged, expired and reused sign-ins are refused
 
-    @PC-222 @PC-213 @critical @slow
+    @PC-222 @PC-213 @critical @slow @id.333
     Scenario: Nobody can finish a sign-in without a valid ticket and code
       The gateway gives each sign-in a ticket that works once. GitHub sends the person back with this ticket and a code.
 
@@ -33,7 +33,7 @@ Feature: Signing in with GitHub
       And nothing stored has changed
       And a correct request of the same kind is accepted
 
-    @PC-221 @PC-222
+    @PC-221 @PC-222 @id.334
     Scenario Outline: The list of repositories stays closed to somebody with <credentials>
       When a stranger asks for the repositories with <credentials>
       Then the request is refused because nobody is signed in

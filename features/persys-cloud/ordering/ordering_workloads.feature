@@ -7,26 +7,26 @@ Feature: Ordering workloads
 
   Rule: An order becomes exactly the workload that was ordered
 
-    @journey @PC-111 @smoke @critical
+    @journey @PC-111 @smoke @critical @id.335
     Scenario: A web server serves its page within ten seconds
       When a customer orders a web server
       Then every answer comes within 2 seconds
       And every workload runs exactly once within 10 seconds
 
-    @journey @PC-112
+    @journey @PC-112 @id.336
     Scenario: A workload gets every setting of its order, and no other
       When a customer orders a web server with settings of every kind
       Then every workload runs exactly once within 10 seconds
       And the workload has exactly the settings that were ordered
 
-    @PC-112
+    @PC-112 @id.337
     Scenario: A job that takes more memory than was ordered fails, and disturbs no other workload
       Given workloads are running on every server
       When a customer orders a job that takes more memory than was ordered
       Then the workload is shown as failed within 30 seconds
       And for 2 seconds the other workloads are not disturbed
 
-    @journey @PC-119 @PC-114
+    @journey @PC-119 @PC-114 @id.338
     Scenario Outline: A customer can run <a kind of workload>
       When a customer orders <a kind of workload>
       Then every workload runs exactly once within 60 seconds
@@ -38,7 +38,7 @@ Feature: Ordering workloads
         | the main branch of a repository |
         | another branch of a repository  |
 
-    @PC-119
+    @PC-119 @id.339
     Scenario: Services are not shown as running while one of them cannot start
       When a customer orders two services of which one cannot start
       Then the workload is shown as failed within 60 seconds
@@ -46,13 +46,13 @@ Feature: Ordering workloads
 
   Rule: A workload is started once, however often it is ordered
 
-    @PC-117 @critical
+    @PC-117 @critical @id.340
     Scenario: The same order at all schedulers at once starts one workload
       When a customer sends one order ten times at once to all schedulers, and again later
       Then the workload was started exactly once
       And every workload runs exactly once within 10 seconds
 
-    @PC-117
+    @PC-117 @id.341
     Scenario: Another order under the same id does not replace the first
       Given a web server is running
       When a customer sends a different order with the same id
@@ -62,7 +62,7 @@ Feature: Ordering workloads
 
   Rule: Customers decide when a workload runs, and when it is removed
 
-    @journey @PC-118 @PC-114
+    @journey @PC-118 @PC-114 @id.342
     Scenario: A stopped workload serves on the same port when it is started again
       Given a web server is running
       When the customer stops the web server
@@ -71,7 +71,7 @@ Feature: Ordering workloads
       Then every workload runs exactly once within 15 seconds
       And the status showed every change on the server within 4 seconds, and never too early
 
-    @journey @PC-118 @PC-652
+    @journey @PC-118 @PC-652 @id.343
     Scenario: The port and the capacity of a removed workload can be ordered again
       Given a web server that takes most of a server is running
       When the customer removes the web server
@@ -79,7 +79,7 @@ Feature: Ordering workloads
       When a customer orders the same port and the same share of the server again
       Then every workload runs exactly once within 15 seconds
 
-    @PC-118 @PC-114
+    @PC-118 @PC-114 @id.344
     Scenario: A removed workload is treated like one that never existed
       Given a web server is running
       When the customer removes the web server

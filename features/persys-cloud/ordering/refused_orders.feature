@@ -7,7 +7,7 @@ Feature: Refused orders
 
   Rule: A faulty order changes nothing and disturbs nobody
 
-    @PC-601 @PC-702 @smoke @critical
+    @PC-601 @PC-702 @smoke @critical @id.345
     Scenario: An order with a mistake is refused, and the answer names the wrong field
       When a customer sends one order for each of these mistakes:
         | mistake                                |
@@ -28,14 +28,14 @@ Feature: Refused orders
       And every answer comes within 1 second
       But a correct request of the same kind is accepted
 
-    @PC-601 @serial
+    @PC-601 @serial @id.346
     Scenario: A stream of faulty orders does not slow down good ones
       When one customer sends faulty orders for 15 seconds while another one sends good ones
       Then the good orders are all accepted, as quickly as before
 
   Rule: Text in an order is never a command to the platform
 
-    @PC-602 @critical
+    @PC-602 @critical @id.347
     Scenario: Commands that are hidden in an order are not executed on a server
       When a customer hides commands in every text field of an order
       Then none of these commands was run on the platform's own servers

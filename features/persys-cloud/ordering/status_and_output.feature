@@ -7,7 +7,7 @@ Feature: Status and output of workloads
 
   Rule: The status is what has really happened on the server
 
-    @journey @PC-114 @PC-404
+    @journey @PC-114 @PC-404 @id.348
     Scenario Outline: Status and output show the result of <job>
       When a customer orders <job>
       And another customer orders <other job>
@@ -25,7 +25,7 @@ Feature: Status and output of workloads
         | a job that ends with an error | failed    | a job that succeeds |
         | a job that prints 5 MB        | completed | a job that succeeds |
 
-    @PC-114
+    @PC-114 @id.349
     Scenario: The status shows what somebody has done on the server
       Given a web server is running
       When the web server is killed on its server
@@ -34,7 +34,7 @@ Feature: Status and output of workloads
 
   Rule: Nobody has to wait for a workload that takes long
 
-    @PC-401 @critical @slow @serial
+    @PC-401 @critical @slow @serial @id.350
     Scenario: Slow workloads are accepted at once, and their progress is shown
       Of the 20 workloads, 10 are web servers and 5 are jobs that run for a minute.
       The other 5 come from a repository that takes 30 seconds to download.

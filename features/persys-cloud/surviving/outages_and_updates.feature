@@ -7,7 +7,7 @@ Feature: Outages and updates of the cloud
 
   Rule: The workloads of a lost server move, and none runs twice afterwards
 
-    @failover @PC-509 @PC-654 @PC-401 @critical @disruptive
+    @failover @PC-509 @PC-654 @PC-401 @critical @disruptive @id.351
     Scenario: An unreachable server loses its workloads, gets no new ones, and keeps no duplicate
       One workload of this server fits no other server, so it cannot move.
       The server is connected again just before the last check.
@@ -23,7 +23,7 @@ Feature: Outages and updates of the cloud
       But the web servers are shown as running within 10 seconds
       And every workload runs exactly once within 15 seconds after the failure has ended
 
-    @failover @PC-509 @disruptive
+    @failover @PC-509 @disruptive @id.352
     Scenario: No workload moves when a server is unreachable for a moment
       Given workloads are running on every server
       When one of the servers is cut off from the schedulers for 3 seconds
@@ -31,7 +31,7 @@ Feature: Outages and updates of the cloud
 
   Rule: In a network failure every customer has an answer in time
 
-    @self-healing @PC-621 @critical @disruptive
+    @self-healing @PC-621 @critical @disruptive @id.353
     Scenario Outline: No order is lost or duplicated while <a scheduler or connection> <hangs or is cut>
       Given a web server is running
       And customers are ordering workloads
@@ -48,7 +48,7 @@ Feature: Outages and updates of the cloud
 
   Rule: Workloads and accepted orders survive an outage of the database
 
-    @self-healing @PC-623 @PC-509 @critical @disruptive
+    @self-healing @PC-623 @PC-509 @critical @disruptive @id.354
     Scenario: Workloads keep running while the database is down, and no order is lost
       Given workloads are running on every server
       And customers are ordering workloads
@@ -61,7 +61,7 @@ Feature: Outages and updates of the cloud
       When every scheduler is replaced at once
       Then no order is lost, duplicated, or carried out although it was refused
 
-    @self-healing @PC-623 @PC-509 @disruptive
+    @self-healing @PC-623 @PC-509 @disruptive @id.355
     Scenario: No accepted order is lost when the database is killed
       Given workloads are running on every server
       And customers are ordering workloads
@@ -73,7 +73,7 @@ Feature: Outages and updates of the cloud
 
   Rule: Customers do not notice a new version
 
-    @PC-710 @disruptive
+    @PC-710 @disruptive @id.356
     Scenario: New versions of gateway and scheduler are deployed without one failed request
       Some customers reconnect for each request, some keep their connection open, and some send their orders slowly.
 

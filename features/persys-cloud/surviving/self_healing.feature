@@ -7,7 +7,7 @@ Feature: Self-healing workloads
 
   Rule: A lost workload comes back as it was
 
-    @PC-501 @PC-112 @critical
+    @PC-501 @PC-112 @critical @id.357
     Scenario Outline: A workload that was <stopped, killed or deleted> on its server runs again
       Given a web server with settings of every kind is running
       When the web server is <stopped, killed or deleted> on its server
@@ -26,7 +26,7 @@ Feature: Self-healing workloads
         | killed                     |
         | deleted                    |
 
-    @PC-501 @PC-112
+    @PC-501 @PC-112 @id.358
     Scenario: The files of a workload survive its repair
       Given a web server with settings of every kind is running
       And the web server has written a file into its volume
@@ -34,14 +34,14 @@ Feature: Self-healing workloads
       Then every workload runs exactly once within 13 seconds
       And the volume of the web server still holds the file
 
-    @PC-506 @serial
+    @PC-506 @serial @id.359
     Scenario: The statistics count each repair, and nothing else
       Given workloads are running on every server
       When one workload is stopped, one killed and one deleted on its server
       Then every workload runs exactly once within 13 seconds
       And the repair statistics have risen by exactly these repairs
 
-    @PC-508 @critical @disruptive
+    @PC-508 @critical @disruptive @id.360
     Scenario Outline: All workloads of a busy server run again after <the server or its part> <crashes or is replaced>
       Given workloads are running on every server
       And this server runs three more workloads, and is fetching eleven from a slow repository
@@ -57,7 +57,7 @@ Feature: Self-healing workloads
 
   Rule: What needs no repair is left alone
 
-    @PC-503
+    @PC-503 @id.361
     Scenario: Only the lost workload is repaired
       Given a web server is running
       And this server also has a healthy, a stopped and a finished workload
@@ -66,7 +66,7 @@ Feature: Self-healing workloads
       Then for 10 seconds the other workloads are not disturbed
       And every workload runs exactly once within 13 seconds
 
-    @PC-503 @disruptive
+    @PC-503 @disruptive @id.362
     Scenario: Removing a workload or restarting the agent disturbs no other workload
       Given a web server is running
       And this server also has a healthy, a stopped and a finished workload
@@ -78,7 +78,7 @@ Feature: Self-healing workloads
 
   Rule: The platform gives up on a workload that cannot run, and says why
 
-    @PC-505 @slow
+    @PC-505 @slow @id.363
     Scenario Outline: The platform gives up on <a missing image or branch>
       The platform tries three times to fetch an image. Any other workload gets a first attempt and five repairs.
 
@@ -93,7 +93,7 @@ Feature: Self-healing workloads
         | an image that does not exist | 3        |
         | a branch that does not exist | 6        |
 
-    @PC-505 @slow
+    @PC-505 @slow @id.364
     Scenario: A program that always crashes is tried again only when its customer asks
       When a customer orders a program that crashes at once
       Then the workload is shown as failed within 60 seconds

@@ -7,18 +7,18 @@ Feature: Speed of the cloud under load
 
   Rule: The platform keeps up with its orders
 
-    @PC-702 @critical @serial
+    @PC-702 @critical @serial @id.365
     Scenario: Twenty orders at the same moment are carried out
       When customers order 20 workloads of all kinds at the same moment
       Then every workload runs exactly once within 60 seconds
 
-    @PC-702 @critical @slow @serial
+    @PC-702 @critical @slow @serial @id.366
     Scenario: Almost all orders of a busy time are carried out
       When customers order 30 workloads of all kinds a minute for 2 minutes
       Then more than 95 % of the workloads of each kind run within 60 seconds
       And more than 10 workloads a minute were started
 
-    @PC-702 @smoke
+    @PC-702 @smoke @id.367
     Scenario: Slow repositories do not hold up a web server
       When customers order 8 workloads from slow repositories at the same moment
       And a customer orders a web server
@@ -26,7 +26,7 @@ Feature: Speed of the cloud under load
 
   Rule: Every page of the gateway answers quickly
 
-    @PC-703 @critical @serial
+    @PC-703 @critical @serial @id.368
     Scenario: All requests are answered within five seconds, and almost all within one second
       When customers make 1000 requests to all pages of the gateway
       Then 100 % of the requests to each page were answered within 5 seconds
@@ -34,7 +34,7 @@ Feature: Speed of the cloud under load
 
   Rule: A removed workload no longer uses memory or disk space
 
-    @PC-707 @PC-801 @serial
+    @PC-707 @PC-801 @serial @id.369
     Scenario: The platform is as small and as quick after 200 workloads as before
       The memory use may stay up to 20 % above its earlier level.
 

@@ -6,12 +6,12 @@ Feature: Data consistency
 
   Rule: As long as the roll-out is switched on, both databases hold the same listings
 
-    @SV-402 @smoke @critical
+    @SV-402 @smoke @critical @id.248
     Scenario: What is published with the monolith is in the listings service, too
       When 5 ordinary customers publish a listing one after the other
       Then monolith and listings service hold the same listings within 5 seconds
 
-    @SV-301 @SV-402 @critical @disruptive
+    @SV-301 @SV-402 @critical @disruptive @id.249
     Scenario: While the roll-out is switched off nothing leaves the monolith, and afterwards everything is copied
       Given the roll-out is switched off
       When 40 people of every kind publish, open, search for, change and remove a listing one after the other
@@ -20,7 +20,7 @@ Feature: Data consistency
       When the roll-out is switched on at 0 %
       Then monolith and listings service hold the same listings within 30 seconds
 
-    @SV-402 @disruptive
+    @SV-402 @disruptive @id.250
     Scenario: Sellers who are moved, and moved back, can still change their listings
       When 5 ordinary customers publish a listing one after the other
       And the roll-out is switched on at 100 %
@@ -31,7 +31,7 @@ Feature: Data consistency
       Then everybody is served by the monolith
       And monolith and listings service hold the same listings within 5 seconds
 
-    @SV-403
+    @SV-403 @id.251
     Scenario Outline: The <program> shows the pictures of a listing in the order in which they are stored
       When 15 <people> open a listing with pictures one after the other
       Then everybody gets the right listing
@@ -43,7 +43,7 @@ Feature: Data consistency
         | ordinary customers | monolith         |
         | invited customers  | listings service |
 
-    @SV-405
+    @SV-405 @id.252
     Scenario: No picture and no attribute exists without its listing
       Database rules, called foreign keys, must enforce this. For both databases, the example profile
       lists the tables listing_images and listing_attributes.
@@ -52,7 +52,7 @@ Feature: Data consistency
 
   Rule: Changes made during an outage are copied afterwards, each exactly once
 
-    @self-healing @SV-411 @disruptive
+    @self-healing @SV-411 @disruptive @id.253
     Scenario Outline: No change is lost while the <part> is down
       When every pod of the <part> is stopped for up to 60 seconds
       And meanwhile 5 ordinary customers publish, open, search for, change and remove a listing one after the other

@@ -7,7 +7,7 @@ Feature: Gradual roll-out
 
   Rule: Nobody is moved before the operator wants it
     A roll-out of 0 % moves only invited customers and staff. All other customers are called ordinary.
-
+    @id.254
     Scenario Outline: At a roll-out of 0 %, <people> are served by the <program>
       When <number> <people> publish, open, search for, change and remove a listing one after the other
       Then everybody is served by the <program>
@@ -28,12 +28,12 @@ Feature: Gradual roll-out
         | number | people             | program  |
         | 100    | ordinary customers | monolith |
 
-    @journey @SV-301 @critical
+    @journey @SV-301 @critical @id.255
     Scenario: At a roll-out of 0 %, visitors who are not signed in are served by the monolith
       When 50 visitors open and search for a listing one after the other
       Then everybody is served by the monolith
 
-    @SV-303 @critical @disruptive
+    @SV-303 @critical @disruptive @id.256
     Scenario: A roll-out that is switched off moves nobody, not even invited customers and staff
       A feature flag switches the roll-out on, with the exact value "true". A mistyped flag counts as off.
 
@@ -45,7 +45,7 @@ Feature: Gradual roll-out
         | mistyped as "TRUE" | 100        |
       Then the monolith serves everybody each time
 
-    @SV-311 @disruptive
+    @SV-311 @disruptive @id.257
     Scenario: A mistyped percentage moves nobody
       When 100 ordinary customers use the marketplace after each of these roll-out changes:
         | feature flag | percentage            |
@@ -59,7 +59,7 @@ Feature: Gradual roll-out
 
   Rule: Each step moves the chosen percentage of customers, and they stay where they are
 
-    @SV-304 @SV-306 @disruptive
+    @SV-304 @SV-306 @disruptive @id.258
     Scenario: The share of moved customers grows from nobody to everybody
       The monolith is restarted at each change, even when the percentage stays the same.
 
@@ -77,7 +77,7 @@ Feature: Gradual roll-out
 
   Rule: Metrics and logs show which program answered, and why
 
-    @SV-309 @disruptive @needs.fault_proxy
+    @SV-309 @disruptive @needs.fault_proxy @id.259
     Scenario: Every request is counted and logged with the program that answered it
       Given calls to the listings service can be disturbed
       When the next four calls to the listings service fail

@@ -8,7 +8,7 @@ Feature: Marketplace readiness
 
   Rule: The operator soon knows whether the marketplace is ready
 
-    @SV-110 @smoke @critical
+    @SV-110 @smoke @critical @id.260
     Scenario: Nine quick checks take at most ten seconds
       Four check the listings service: its health, its port, a first call and its search index.
       Five check the two databases, a call through the monolith, the roll-out settings, and ten readers at once.
@@ -16,12 +16,12 @@ Feature: Marketplace readiness
       When the operator runs the nine readiness checks of the marketplace
       Then the marketplace passes every check within 10 seconds
 
-    @SV-109
+    @SV-109 @id.261
     Scenario: The marketplace runs with the roll-out that the operator chose
       In the example, the roll-out is switched on at 0 %, and three customers are invited.
       Then every pod of the monolith uses the roll-out settings that the operator chose
 
-    @SV-103
+    @SV-103 @id.262
     Scenario: Both databases have every table that the marketplace needs
       The example profile lists 6 tables for the monolith, and 8 for the listings service.
       Then every database has the tables and foreign keys that the profile lists
@@ -29,31 +29,31 @@ Feature: Marketplace readiness
 
   Rule: The listings service can be reached, and really answers
 
-    @SV-101 @critical
+    @SV-101 @critical @id.263
     Scenario: The listings service reports that it is ready, and answers a call
       When the operator checks the health of the listings service
       Then the listings service passes every check within 3 seconds
 
-    @SV-102
+    @SV-102 @id.264
     Scenario: Each internal address of the marketplace leads to pods that are ready
       The programs call each other and their databases at these addresses.
       Then each internal address leads to all of its ready pods, and to no others
       And every answer comes within 3 seconds
 
-    @SV-102
+    @SV-102 @id.265
     Scenario: The listings service answers a first request at its own address
       When a direct caller asks for the listings of a seller
       Then everybody gets the right listing
       And every answer comes within 3 seconds
       And every request is in the log of the listings service
 
-    @SV-106
+    @SV-106 @id.266
     Scenario: The monolith passes a customer's request on to the listings service
       When an invited customer opens a listing
       Then everybody is served by the listings service
       And every answer comes within 3 seconds
 
-    @SV-105
+    @SV-105 @id.267
     Scenario: The search index finds a listing that is for sale
       When a direct caller searches for a listing
       Then the search index has answered

@@ -7,7 +7,7 @@ Feature: Publishing and finding listings
 
   Rule: Everybody gets the listing that was asked for
 
-    @SV-201 @critical
+    @SV-201 @critical @id.268
     Scenario: The listings service carries out every operation
       When a direct caller publishes, opens, searches for, changes and removes a listing
       Then everybody gets the right listing
@@ -15,7 +15,7 @@ Feature: Publishing and finding listings
       When a direct caller asks for the listings of a seller
       Then everybody gets the right listing
 
-    @SV-201
+    @SV-201 @id.269
     Scenario Outline: When <somebody> asks for an unknown listing, the answer is that it does not exist
       When <somebody> opens an unknown listing
       Then the request is refused because there is no such listing
@@ -26,18 +26,18 @@ Feature: Publishing and finding listings
         | an invited customer  |
         | a direct caller      |
 
-    @SV-206 @critical
+    @SV-206 @critical @id.270
     Scenario: Fifty readers at the same moment each get their own listing
       When 50 direct callers open five listings at the same moment
       Then everybody gets the right listing
       And the listings service has at most 10 connections to its database
 
-    @journey @SV-404
+    @journey @SV-404 @id.271
     Scenario: Monolith and listings service find the same listings by word, category and price
       When a seller publishes listings in several categories and at several prices
       Then monolith and listings service find these listings by word, category and price within 5 seconds
 
-    @journey @SV-404
+    @journey @SV-404 @id.272
     Scenario: Search finds every listing that is for sale, and none that was removed
       When 3 invited customers remove a listing one after the other
       And 20 direct callers search for a listing one after the other
@@ -46,7 +46,7 @@ Feature: Publishing and finding listings
 
   Rule: A new, changed or removed listing looks the same everywhere within five seconds
 
-    @SV-406 @critical
+    @SV-406 @critical @id.273
     Scenario Outline: A listing that <somebody> <publishes, changes or removes> is the same everywhere
       When <somebody> <publishes, changes or removes> a listing
       Then the database has the listing exactly as confirmed
@@ -73,7 +73,7 @@ Feature: Publishing and finding listings
         | a direct caller | changes                       |
         | a direct caller | removes                       |
 
-    @SV-201 @SV-406
+    @SV-201 @SV-406 @id.274
     Scenario: A listing with a mistake is refused by both programs, and is not stored
       When a seller publishes one listing for each of these mistakes:
         | mistake               |

@@ -7,7 +7,7 @@ Feature: Circuit breaker for the listings service
 
   Rule: Only five failures in a row stop the calls
 
-    @failover @self-healing @SV-604 @SV-605 @critical @disruptive @needs.fault_proxy
+    @failover @self-healing @SV-604 @SV-605 @critical @disruptive @needs.fault_proxy @id.278
     Scenario: Five failures stop the calls, and two successful trial calls bring them back
       Given calls to the listings service can be disturbed
       When the next five calls to the listings service fail
@@ -19,7 +19,7 @@ Feature: Circuit breaker for the listings service
       When an invited customer opens listings until the circuit breaker is closed
       Then the circuit breaker has closed after 2 successful trial calls
 
-    @SV-604 @disruptive @needs.fault_proxy
+    @SV-604 @disruptive @needs.fault_proxy @id.279
     Scenario: Four failures, a success and four failures do not stop the calls
       Given calls to the listings service can be disturbed
       When the next four calls to the listings service fail
@@ -28,7 +28,7 @@ Feature: Circuit breaker for the listings service
       And 10 invited customers open a listing one after the other
       Then the listings service was called once for each request
 
-    @SV-607 @SV-608 @disruptive
+    @SV-607 @SV-608 @disruptive @id.280
     Scenario Outline: The circuit breaker stays closed when customers <make a wrong request>
       When 20 invited customers <make a wrong request> one after the other
       Then the listings service was asked once for each request, and the monolith passed on its answer
@@ -42,7 +42,7 @@ Feature: Circuit breaker for the listings service
 
   Rule: Customers return to the listings service automatically when it works again
 
-    @self-healing @SV-605 @disruptive @needs.fault_proxy
+    @self-healing @SV-605 @disruptive @needs.fault_proxy @id.281
     Scenario: A failing listings service is tried again every 30 seconds
       Given calls to the listings service can be disturbed
       And the circuit breaker of the monolith is set to stay open for 30 seconds

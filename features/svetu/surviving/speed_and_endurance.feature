@@ -7,7 +7,7 @@ Feature: Speed and endurance
 
   Rule: Monolith and listings service are fast and reliable, and stay so
 
-    @SV-502 @SV-503 @SV-507 @critical @disruptive
+    @SV-502 @SV-503 @SV-507 @critical @disruptive @id.295
     Scenario Outline: For <time> under load, almost every answer is quick and memory use does not keep growing
       When customers are using both the monolith and the listings service for <time>
       Then at most 0.1 % of requests fail

@@ -74,6 +74,7 @@ class _Parser(Parser):  # type: ignore[misc]
             )
         if feature:
             feature.absolute_path = str(Path(filename).absolute())  # behave keeps it relative to the working directory
+            feature.written_name = feature.name  # a run may append its target to the name
             own_needs.add_needs_tags(feature, Path(filename))
         return feature
 

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import os
 from functools import cache
 from pathlib import Path
 from typing import Any
@@ -31,20 +30,3 @@ def moved_feature_hint(path: str) -> str:
         if f"/{old_path}" in f"/{Path(path).as_posix()}":
             return f"Its scenarios have moved to {new_path}; line numbers have changed too. "
     return ""
-
-
-def moved_profile(path: str) -> Path | None:
-    """Return the current location of a shipped profile, given its path in release 15a9604.
-
-    Return None if the given path still exists, or was not that of a shipped profile.
-    """
-    _, in_support, old = f"/{Path(path).as_posix()}".rpartition("/support/")
-    folder, _, name = old.rpartition("/")
-    if not in_support or os.path.exists(path):
-        return None
-    if folder == "tests/profiles":
-        return next((file for file in examples_dir().glob("*/profiles/*.yaml") if file.name == name), None)
-    if folder == "profiles":
-        old = f"reference/{Path(name).stem.replace('-', '_')}/profile.yaml"
-    file = examples_dir() / old.removeprefix("reference/")
-    return file if old.startswith("reference/") and os.path.isfile(file) else None

@@ -13,8 +13,8 @@ from holdfast.base.catalogue import promises
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.paths import default_example
 from holdfast.base.yaml_files import UnreadableYaml
-from holdfast.profiles import format1
-from holdfast.profiles.files import file_of, known_profiles, profile_names, read
+from holdfast.migrations.profiles import convert_profile
+from holdfast.profiles.files import file_of, known_profiles, profile_names, read, warn_once
 from holdfast.profiles.limit_checks import limit_type_errors, unmatched_limit_errors
 from holdfast.profiles.mistakes import MAX_REPORTED_ERRORS, describe_errors
 from holdfast.profiles.model import Profile
@@ -49,8 +49,9 @@ def load_profile(name: str) -> Profile:
     except UnreadableYaml as error:
         raise _invalid_profile_error(file, [f"{error}."]) from error
     body, variable_errors = substitute_variables(document.body)
-    if format1.is_format1(body):
-        body = format1.convert_and_warn(body, file)
+    body, warning = convert_profile(body, file)
+    if warning:
+        warn_once(file, warning)
     if variable_errors:  # whatever else seems wrong may follow from these
         raise _invalid_profile_error(file, variable_errors)
     body = convert_data_loss(body, file)

@@ -5,17 +5,19 @@ from __future__ import annotations
 import difflib
 import os
 import re
+import sys
 from pathlib import Path
 from typing import Any
 
 from holdfast.base import yaml_files
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.paths import PROFILE_FILE, examples_dir, workspace_dir
-from holdfast.base.releases import moved_profile
+from holdfast.migrations.profiles import moved_profile
 from holdfast.observer.agent.journeys import exact
 
 NO_PROFILE = ","  # as HOLDFAST_PROFILE: an empty list, so that the workspace's is not read either
 
+_WARNED_VARIABLE = "HOLDFAST_FORMAT_NOTED"  # lists the files that this process or its parent has already warned about
 _MISNAMED_PROFILE = "holdfast.yml"
 _CURLY = "\u201c\u201d\u201e\u2018\u2019\u201a\u00ab\u00bb"  # quotes of word processors and chats
 _CURLY_QUOTED = re.compile(f"[{_CURLY}]([^{_CURLY}]*|.*[{_CURLY}])", re.DOTALL)
@@ -52,6 +54,14 @@ def file_of(name: str) -> Path:
 def read(file: Path) -> yaml_files.YamlDocument:
     """Parse a profile's YAML file without validating it. Raises UnreadableYaml."""
     return yaml_files.read(file, unquoted=_interpret_unquoted)
+
+
+def warn_once(file: Path, message: str) -> None:
+    """Print a warning about a profile, unless this command has already printed one about that file."""
+    noted = os.environ.get(_WARNED_VARIABLE, "")
+    if str(file.absolute()) not in noted.splitlines():
+        os.environ[_WARNED_VARIABLE] = f"{noted}\n{file.absolute()}"
+        sys.stderr.write(f"{message}\n")
 
 
 def _workspace_profile() -> list[str]:

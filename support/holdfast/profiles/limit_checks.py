@@ -7,7 +7,6 @@ from collections.abc import Iterable, Iterator, Mapping
 from typing import Any
 
 from holdfast.base.catalogue import promises
-from holdfast.base.former_names import released_text_of
 from holdfast.profiles.names import names_at
 from holdfast.profiles.overrides import DURATION_PATTERN, ChangedLimit, space_percent_signs
 
@@ -27,8 +26,7 @@ def unmatched_limit_errors(body: Any) -> Iterator[str]:
             if text != "reason" and not (
                 text.strip() and any(map(whole_words([space_percent_signs(text)]).search, steps))
             ):
-                current_steps = _then_steps_by_promise([promise], with_released=False)[promise]
-                listing = " / ".join(dict.fromkeys(current_steps)) or "none, because no scenario checks it"
+                listing = " / ".join(dict.fromkeys(steps)) or "none, because no scenario checks it"
                 yield f'limits.{promise}: no step contains "{text}". The steps of this promise: {listing}.'
 
 
@@ -59,11 +57,8 @@ def whole_words(phrases: Iterable[str]) -> re.Pattern[str]:
     return re.compile(rf"(?<![\w.])(?:{'|'.join(map(re.escape, longest_first))})(?!\w)")
 
 
-def _then_steps_by_promise(promise_ids: Iterable[str], *, with_released: bool = True) -> dict[str, list[str]]:
-    """Return the texts of the Then steps of each promise's scenarios, by promise id.
-
-    `with_released` adds their released texts, which a profile may quote too.
-    """
+def _then_steps_by_promise(promise_ids: Iterable[str]) -> dict[str, list[str]]:
+    """Return the texts of the Then steps of each promise's scenarios, by promise id."""
     steps: dict[str, list[str]] = {promise: [] for promise in promise_ids}
     if steps:  # few profiles change a limit, and behave takes a moment to load
         from holdfast.base.feature_files import features_of
@@ -72,6 +67,4 @@ def _then_steps_by_promise(promise_ids: Iterable[str], *, with_released: bool = 
             for scenario in feature.walk_scenarios():
                 for promise in steps.keys() & set(map(str, scenario.effective_tags)):
                     steps[promise] += [step.name for step in then_steps(scenario)]
-                    if with_released:
-                        steps[promise] += [released_text_of(step, scenario) for step in then_steps(scenario)]
     return steps

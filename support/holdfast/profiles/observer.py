@@ -4,15 +4,13 @@ from __future__ import annotations
 
 from typing import Any
 
-from pydantic import Field, PositiveInt, field_validator
+from pydantic import Field, PositiveInt
 
 from holdfast.profiles.section import Section
 from holdfast.profiles.values import NameOrEmpty
 
 OWN_IMAGE = "localhost/holdfast/observer:1"  # in the clusters that holdfast makes
 PUBLIC_IMAGE = "docker.io/library/python:3.11.16-trixie"  # in all others; the slim one has no libpq
-# Stored profiles may have these names of OWN_IMAGE. A node would pull them from a stranger's account on Docker Hub.
-_FORMER_NAMES = ("holdfast/observer:1", "docker.io/holdfast/observer:1")
 
 
 class ObserverSection(Section):
@@ -27,11 +25,6 @@ class ObserverSection(Section):
     """the user and group id of these pods. With 0, the cluster assigns them, which is the default on OpenShift"""
     load_per_pod: PositiveInt = 500
     """the maximum requests per second of one load pod. More load is split over several pods"""
-
-    @field_validator("image")
-    @classmethod
-    def _rename_own_image(cls, image: str) -> str:
-        return OWN_IMAGE if image in _FORMER_NAMES else image
 
     def image_pull_secrets(self) -> dict[str, list[dict[str, str]]]:
         """Return the `imagePullSecrets` field of a pod spec, or an empty dict if no Secret is set."""

@@ -1,11 +1,11 @@
-"""Converts `allow.data_loss: <reason>`, the form that releases before 0.4.0 had, to the mapping by name."""
+"""Expands the short form `allow.data_loss: <reason>` to the mapping by name."""
 
 from __future__ import annotations
 
 from pathlib import Path
 from typing import Any
 
-from holdfast.profiles.format1 import warn_once
+from holdfast.profiles.files import warn_once
 from holdfast.profiles.stores import KINDS
 from holdfast.profiles.values import validate_opt_in
 
@@ -13,7 +13,7 @@ from holdfast.profiles.values import validate_opt_in
 def convert_data_loss(body: Any, file: Path) -> Any:
     """Return the raw profile with `data_loss: <reason>` rewritten as `{<its only store or workload>: <reason>}`.
 
-    If there are several, the old form is ambiguous. It then covers none, and a warning asks the user to name them.
+    If there are several, the short form is ambiguous. It then covers none, and a warning asks the user to name them.
     """
     allow = body.get("allow") if isinstance(body, dict) else None
     reason = allow.get("data_loss") if isinstance(allow, dict) else None

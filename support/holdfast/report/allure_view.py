@@ -13,7 +13,15 @@ from typing import Any
 
 from holdfast.base.explanation import labelled
 from holdfast.report.attempts import CONFIG_DIGEST_LABEL, SETTINGS_LABEL
-from holdfast.report.labels import NO_SYSTEM, RUN_ERRORS_GROUP, USER_SCENARIO_LABEL, description_html
+from holdfast.report.labels import (
+    NO_SYSTEM,
+    RUN_ERRORS_GROUP,
+    STABLE_FEATURE_LABEL,
+    STABLE_SCENARIO_LABEL,
+    STABLE_TEXT_PARAMETER,
+    USER_SCENARIO_LABEL,
+    description_html,
+)
 from holdfast.report.verdict import RED, RERUN_COMMAND_LABEL
 
 CATEGORY_LABEL = "concerns"  # the result label that holds `AllureOutcome.category`
@@ -28,7 +36,15 @@ _CATEGORY_NAMES = {
 }
 _CATEGORY_BY_STATUS = {"failed": "product", "broken": "suite", "skipped": "skipped"}
 _GROUP_NAMES = {NO_SYSTEM: "Your features", RUN_ERRORS_GROUP: "Errors outside scenarios"}
-_INTERNAL_LABELS = (CATEGORY_LABEL, CONFIG_DIGEST_LABEL, RERUN_COMMAND_LABEL, SETTINGS_LABEL, USER_SCENARIO_LABEL)
+_INTERNAL_LABELS = (
+    CATEGORY_LABEL,
+    CONFIG_DIGEST_LABEL,
+    RERUN_COMMAND_LABEL,
+    SETTINGS_LABEL,
+    STABLE_FEATURE_LABEL,
+    STABLE_SCENARIO_LABEL,
+    USER_SCENARIO_LABEL,
+)
 _MAX_MESSAGE_CHARS = 200  # two lines on a scenario's page
 
 
@@ -49,6 +65,9 @@ def shape(result: dict[str, Any]) -> None:
     _shorten_message(result, _trace_footer(result))
     result["labels"] = [label for label in result.get("labels", ()) if label["name"] not in _INTERNAL_LABELS]
     _rename_top_group(result)
+    for step in result.get("steps", ()):
+        if parameters := step.get("parameters"):
+            step["parameters"] = [parameter for parameter in parameters if parameter["name"] != STABLE_TEXT_PARAMETER]
     for parameter in result.get("parameters", ()):
         if str(parameter.get("value", "")) in result["name"]:
             parameter.setdefault("mode", "hidden")  # Allure 3 still needs it to match the row with its history

@@ -66,6 +66,8 @@ def attach_json(name: str, value: Any) -> None:
 
 def read_attached(raw_result: Mapping[str, Any], results_dir: Path, name: str) -> Iterator[Any]:
     """Yield the values that `attach_json` stored under this name in an Allure result or its steps."""
+    if name in raw_result.get("inline_attachments", ()):
+        yield raw_result["inline_attachments"][name]
     for attachment in raw_result.get("attachments", ()):
         if attachment["name"] == name:
             yield json.loads((results_dir / attachment["source"]).read_text(encoding="utf-8"))

@@ -15,9 +15,9 @@ from pathlib import Path
 from typing import Any
 
 from holdfast.base.files import write_atomically
-from holdfast.base.former_names import released_fault
 from holdfast.base.locks import exclusive_lock
 from holdfast.base.progress import ProgressReporter
+from holdfast.migrations.outcomes import convert_outcome
 from holdfast.report.folders import reports_dir
 from holdfast.report.outages import (
     FaultOutage,
@@ -29,7 +29,7 @@ from holdfast.report.outages import (
 from holdfast.report.verdict import ScenarioResult, read_results
 
 FILE = "outcomes.json"
-_FORMAT = 1  # earlier releases read the file too, so keys may only be added
+_FORMAT = 1  # within a format, keys may only be added
 _HISTORY_LENGTH = 2  # outcomes that are stored per scenario
 _TREND_LENGTH = 12  # outcomes that are stored for a scenario that measures an outage
 _MAX_SCENARIOS = 5000  # stored in addition to those of the current run; the least recently run are dropped first
@@ -51,8 +51,7 @@ class StoredOutcome:
     promises: dict[str, str]  # Allure status by promise id; the id is "" for a scenario without promises
     outage: PublishedOutage | None  # on the worst endpoint: the outage that a step has checked, or else the longest
     outages_by_endpoint: Mapping[str, PublishedOutage] = field(default_factory=dict)  # empty for a single endpoint
-    # Every outage with its limit, keyed by `_outage_keys`. None if an earlier release stored this outcome.
-    outages: Mapping[str, PublishedOutage] | None = None
+    outages: Mapping[str, PublishedOutage] = field(default_factory=dict)  # with their limits, by `_outage_keys`
 
 
 @dataclass(frozen=True, slots=True)
@@ -98,11 +97,7 @@ class RunComparison:
         for key, fault_outage in zip(_outage_keys(fault_outages), fault_outages, strict=True):
             points = []
             for outcome in self.history.get(fault_outage.result.uuid, ()):
-                if outcome.outages is None:
-                    outage = _find_legacy_outage(outcome, fault_outage, fault_outages[0])
-                else:
-                    outage = outcome.outages.get(key)
-                if outage:
+                if outage := outcome.outages.get(key):
                     points.append(TrendPoint(outcome.run_start_ms, outage))
             trends.append(points)
         return trends
@@ -119,9 +114,11 @@ def compare_and_store(results: Path) -> RunComparison:
     """Return what has changed since each scenario's previous run, and store this run's outcomes for the next one."""
     file = reports_dir() / "latest" / FILE
     file.parent.mkdir(parents=True, exist_ok=True)
+    outcomes_of_run = list(_outcomes_of_run(results))
+    first_outages = {_scenario_key(result): _first_outages(outages) for result, _, outages in outcomes_of_run}
     with exclusive_lock(file.with_name(f".{FILE}.lock")):
         try:
-            stored = _read_outcomes(file)
+            stored = _read_outcomes(file, first_outages)
         except _LaterFormat:
             return RunComparison(
                 error=f"No comparison: this release cannot read {FILE}. Delete it to start a new history."
@@ -132,12 +129,13 @@ def compare_and_store(results: Path) -> RunComparison:
         changes: list[ResultChange] = []
         history: dict[str, Sequence[StoredOutcome]] = {}
         compared = 0
-        for result, current, fault in _outcomes_of_run(results):
-            key = f"{result.subject} {result.history_id}"
+        for result, current, fault_outages in outcomes_of_run:
+            key = _scenario_key(result)
             other_runs = [outcome for outcome in stored.get(key, ()) if outcome.run_start_ms != current.run_start_ms]
             earlier = [outcome for outcome in other_runs if outcome.run_start_ms < current.run_start_ms]
             if earlier:
                 compared += 1
+                fault = fault_outages[0].description if fault_outages else ""
                 changes += _find_changes(earlier[-1], current, result, fault)
             history[result.uuid] = [*earlier, current][-_TREND_LENGTH:]
             outcomes = sorted([*other_runs, current], key=lambda outcome: outcome.run_start_ms)
@@ -150,14 +148,18 @@ def compare_and_store(results: Path) -> RunComparison:
     return RunComparison(sorted(changes, key=lambda change: not change.worse), compared, history=history)
 
 
+def _scenario_key(result: ScenarioResult) -> str:
+    return f"{result.subject} {result.history_id}"
+
+
 def _outage_keys(fault_outages: Sequence[FaultOutage]) -> list[str]:
     """Return a key for each outage of a scenario that identifies the same outage in other runs."""
     keys = []
     occurrences: Counter[str] = Counter()
     for fault_outage in fault_outages:
-        name = fault_outage.description_with_endpoint
-        if not fault_outage.result.user_location:
-            name = released_fault(fault_outage.result.folder, name)
+        name = fault_outage.stable_description or fault_outage.description
+        if fault_outage.outage.one_of_several:
+            name += f": {fault_outage.outage.who}"
         if not fault_outage.verdict:
             name += " (no limit)"
         occurrences[name] += 1
@@ -165,23 +167,21 @@ def _outage_keys(fault_outages: Sequence[FaultOutage]) -> list[str]:
     return keys
 
 
-def _find_legacy_outage(
-    outcome: StoredOutcome, fault_outage: FaultOutage, first: FaultOutage
-) -> PublishedOutage | None:
-    """Return the outage that corresponds to `fault_outage` in an outcome stored by an earlier release, or None.
-
-    Those releases stored only the scenario's `first` outage on each endpoint, without its limit.
-    """
-    if fault_outage.outage.one_of_several:
-        matches_first = (
-            fault_outage.description == first.description and fault_outage.outage.promised == first.outage.promised
-        )
-        return outcome.outages_by_endpoint.get(fault_outage.outage.who) if matches_first else None
-    return outcome.outage if fault_outage is first and not outcome.outages_by_endpoint else None
+def _first_outages(fault_outages: Sequence[FaultOutage]) -> dict[str, str | None]:
+    """Return the key of a scenario's first outage on each endpoint, with that endpoint, or None if it has only one."""
+    endpoints: dict[str, str | None] = {}
+    for key, fault_outage in zip(_outage_keys(fault_outages), fault_outages, strict=True):
+        first, outage = fault_outages[0], fault_outage.outage
+        if not outage.one_of_several:
+            if fault_outage is first:
+                endpoints[key] = None
+        elif (fault_outage.description, outage.promised) == (first.description, first.outage.promised):
+            endpoints[key] = outage.who
+    return endpoints
 
 
-def _outcomes_of_run(results: Path) -> Iterator[tuple[ScenarioResult, StoredOutcome, str]]:
-    """Yield the result, the outcome to store and the description of the fault for each scenario that was run."""
+def _outcomes_of_run(results: Path) -> Iterator[tuple[ScenarioResult, StoredOutcome, list[FaultOutage]]]:
+    """Yield the result, the outcome to store and the outages of each scenario that was run."""
     # Attempts that `--failed` has since repeated count too, because they belong to the same run.
     starts = (json.loads(file.read_text(encoding="utf-8")).get("start", 0) for file in results.glob("*-result.json"))
     run_start = min(starts, default=0)
@@ -204,7 +204,7 @@ def _outcomes_of_run(results: Path) -> Iterator[tuple[ScenarioResult, StoredOutc
             key: fault_outage.outage
             for key, fault_outage in zip(_outage_keys(fault_outages), fault_outages, strict=True)
         }
-        yield result, StoredOutcome(run_start, statuses, first_outage, by_endpoint, by_key), fault
+        yield result, StoredOutcome(run_start, statuses, first_outage, by_endpoint, by_key), fault_outages
 
 
 def _find_changes(
@@ -250,25 +250,24 @@ def _is_clearly_longer(outage: PublishedOutage, other: PublishedOutage) -> bool:
     return other.most is not None and outage.least > max(_MIN_RATIO * other.most, other.most + _MIN_DIFFERENCE_S)
 
 
-def _read_outcomes(file: Path) -> dict[str, list[StoredOutcome]]:
+def _read_outcomes(file: Path, first_outages: Mapping[str, Mapping[str, str | None]]) -> dict[str, list[StoredOutcome]]:
     """Return the stored outcomes of each scenario, oldest first."""
     if not file.exists():
         return {}
     document = json.loads(file.read_text(encoding="utf-8"))
     if document["format"] != _FORMAT:
         raise _LaterFormat
-    return {key: list(map(_outcome_from_json, entries)) for key, entries in document["scenarios"].items()}
+    stored = {}
+    for key, entries in document["scenarios"].items():
+        stored[key] = [_outcome_from_json(convert_outcome(entry, first_outages.get(key, {}))) for entry in entries]
+    return stored
 
 
 def _outcome_from_json(entry: Mapping[str, Any]) -> StoredOutcome:
     promises = dict(entry["promises"])
-    by_endpoint = {endpoint: _outage_from_json(bounds) for endpoint, bounds in entry.get("ways", {}).items()}
-    # An entry without the key "ways" comes from a release that also stored invalid measurements.
-    is_valid = entry["outage"] is not None and ("ways" in entry or "broken" not in promises.values())
-    outage = _outage_from_json(entry["outage"]) if is_valid else None
-    by_key = None
-    if "outages" in entry:
-        by_key = {key: _outage_from_json(bounds) for key, bounds in entry["outages"].items()}
+    outage = _outage_from_json(entry["outage"]) if entry["outage"] else None
+    by_endpoint = {endpoint: _outage_from_json(bounds) for endpoint, bounds in entry["ways"].items()}
+    by_key = {key: _outage_from_json(bounds) for key, bounds in entry["outages"].items()}
     return StoredOutcome(int(entry["run"]), promises, outage, by_endpoint, by_key)
 
 
@@ -284,17 +283,15 @@ def _write_outcomes(file: Path, by_scenario: dict[str, list[StoredOutcome]]) -> 
 
 
 def _outcome_to_json(outcome: StoredOutcome) -> dict[str, object]:
-    entry: dict[str, object] = {
+    return {
         "run": outcome.run_start_ms,
         "promises": outcome.promises,
         "outage": _bounds_to_json(outcome.outage) if outcome.outage else None,
         "ways": {endpoint: _bounds_to_json(outage) for endpoint, outage in outcome.outages_by_endpoint.items()},
-    }
-    if outcome.outages is not None:
-        entry["outages"] = {
+        "outages": {
             key: _bounds_to_json(outage) | {"promised": outage.promised} for key, outage in outcome.outages.items()
-        }
-    return entry
+        },
+    }
 
 
 def _bounds_to_json(outage: PublishedOutage) -> dict[str, float | None]:

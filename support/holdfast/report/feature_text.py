@@ -13,7 +13,7 @@ from typing import Any
 from holdfast.base.paths import package_dir, workspace_dir
 from holdfast.base.public_text import PUBLIC_TEXT, is_ordinary_word
 from holdfast.report.folders import results_dir
-from holdfast.report.labels import description_of, labels_of, name_of, parameters_of, title_path_of
+from holdfast.report.labels import description_of, labels_of, name_of, parameters_of, stable_text_of, title_path_of
 from holdfast.report.redaction import (
     find_credentials,
     is_credential_name,
@@ -92,7 +92,7 @@ def _texts_of(scenario: Any) -> Iterator[str]:
     for parameter in parameters_of(scenario):
         yield from (str(parameter.name), str(parameter.value))
     for step in scenario.all_steps:
-        yield from (step.name, f"{step.keyword} {step.name}", str(step.text or ""))
+        yield from (step.name, stable_text_of(step), f"{step.keyword} {step.name}", str(step.text or ""))
         if step.table:
             yield "\n".join(",".join(row) for row in (step.table.headings, *step.table.rows))
 

@@ -16,8 +16,8 @@ from allure_commons.utils import md5, platform_label
 from behave.model import ScenarioOutlineBuilder, Tag
 
 from holdfast.base.catalogue import promises
-from holdfast.base.former_names import released, without_row_suffix
 from holdfast.base.paths import is_user_feature, path_in_workspace
+from holdfast.report.scenario_ids import bare_name_of, id_of, rule_of, stable_names_of
 
 # The id of a promise as tags carry it: AB-205, AB-1152, AB-H-09, AB-S-28.
 REQUIREMENT = re.compile(r"[A-Z]{2,3}(?:-[A-Z])?-\d{2,4}")
@@ -28,6 +28,10 @@ RUN_ERRORS_GROUP = "around the scenarios"
 RUN_ERROR_NAME = "The run as a whole"
 SUBJECT_LABEL = "subject"  # the result label that holds the id of the target under test
 USER_SCENARIO_LABEL = "own"  # the result label that holds the file and line of a user-written scenario
+# The result labels with a shipped scenario's stable names, and the parameter with the stable text of a When step.
+STABLE_FEATURE_LABEL = "stable_feature"
+STABLE_SCENARIO_LABEL = "stable_scenario"
+STABLE_TEXT_PARAMETER = "stable_text"
 # Tags for behave itself, not for readers.
 _HIDDEN_TAG_PREFIXES = ("fixture.", "use.with_", "not.with_", "active.with_")
 _BOLD = re.compile(r"\*\*(.+?)\*\*")
@@ -44,23 +48,14 @@ def system_of(filename: str) -> str:
     return parts[-1] if parts else NO_SYSTEM
 
 
-def rule_of(scenario: Any) -> Any:
-    """Return the Gherkin rule that contains a scenario or its outline, or None if there is none."""
-    ancestor = scenario.parent
-    while ancestor is not None and ancestor.type != "rule":
-        ancestor = ancestor.parent
-    return ancestor
-
-
 def promise_of(step: Any) -> str:
     """Return the id of the one promise that a Then step checks, or "" if it checks all those of its scenario."""
     return str(getattr(step, "promise", ""))
 
 
-def bare_name_of(scenario: Any) -> str:
-    """Return a scenario's name without the suffix that behave appends for a row of an outline."""
-    name = str(scenario.name or scenario.keyword)
-    return without_row_suffix(name) if scenario._row is not None else name
+def stable_text_of(step: Any) -> str:
+    """Return the text of a step that stays the same when a shipped feature is reworded."""
+    return str(getattr(step, "stable_text", step.name))
 
 
 def name_of(scenario: Any) -> str:
@@ -100,6 +95,10 @@ def labels_of(scenario: Any) -> list[Label]:
         labels.append(Label(name=SUBJECT_LABEL, value=subject))
     if is_user_feature(scenario.filename):
         labels.append(Label(name=USER_SCENARIO_LABEL, value=str(scenario.location)))
+    if id_of(scenario):
+        names = stable_names_of(scenario)
+        labels.append(Label(name=STABLE_FEATURE_LABEL, value=names.feature))
+        labels.append(Label(name=STABLE_SCENARIO_LABEL, value=names.name))
     return with_grouping_labels(scenario.feature, rule_of(scenario), labels)
 
 
@@ -129,10 +128,10 @@ def title_path_of(scenario: Any) -> list[str]:
 
 
 def full_name_of(scenario: Any) -> str:
-    """Return a scenario's qualified name, in its released wording, so that it is stable across runs and releases."""
-    titles = released(scenario)
-    rule = [] if titles.rule is None else [titles.rule]
-    return " / ".join([system_of(str(scenario.filename)), titles.feature, *rule, titles.bare_name])
+    """Return a scenario's qualified name, which is made of its stable names."""
+    names = stable_names_of(scenario)
+    rule = [] if names.rule is None else [names.rule]
+    return " / ".join([system_of(str(scenario.filename)), names.feature, *rule, names.name])
 
 
 def case_id_of(scenario: Any) -> str:
@@ -143,19 +142,19 @@ def case_id_of(scenario: Any) -> str:
 def parameters_of(scenario: Any) -> list[Parameter]:
     """Return the cells of a scenario's Examples row as Allure parameters. A plain scenario has none.
 
-    Of a reworded row, Allure shows today's cells, and identifies it by the released ones.
+    Of a reworded row, Allure shows today's cells, and identifies it by the stable ones.
     """
     cells = list(scenario._row.items()) if scenario._row else []
-    released_cells = released(scenario).row
-    if cells == released_cells:
+    stable_cells = list(stable_names_of(scenario).row.items())
+    if cells == stable_cells:
         return [Parameter(name=name, value=value) for name, value in cells]
     shown = [Parameter(name=name, value=value, excluded=True) for name, value in cells]
-    return [*shown, *(Parameter(name=name, value=value, mode="hidden") for name, value in released_cells)]
+    return [*shown, *(Parameter(name=name, value=value, mode="hidden") for name, value in stable_cells)]
 
 
 def history_id_of(scenario: Any) -> str:
     """Return the id by which Allure and holdfast match a scenario's results across runs."""
-    cells = [f"{heading}={cell}" for heading, cell in released(scenario).row]
+    cells = [f"{heading}={cell}" for heading, cell in stable_names_of(scenario).row.items()]
     return str(md5(full_name_of(scenario), *cells, getattr(scenario, "history_suffix", "")))
 
 

@@ -39,6 +39,7 @@ from holdfast.report.folders import results_dir
 from holdfast.report.labels import (
     REQUIREMENT_LABEL,
     RUN_ERRORS_GROUP,
+    STABLE_TEXT_PARAMETER,
     case_id_of,
     description_html,
     description_of,
@@ -48,6 +49,7 @@ from holdfast.report.labels import (
     name_of,
     parameters_of,
     promise_of,
+    stable_text_of,
     title_path_of,
     with_grouping_labels,
 )
@@ -243,9 +245,12 @@ class HoldfastListener(AllureListener):  # type: ignore[misc]
     def start_behave_step(self, step: Any) -> None:
         """Open the Allure result of a step, with its text, its table and the promise that it checks."""
         super().start_behave_step(step)
+        item = self.logger.get_item(self.current_step_uuid)
         if promise := promise_of(step):
-            self.logger.get_item(self.current_step_uuid).parameters = [Parameter(name=PROMISE_PARAMETER, value=promise)]
-        for attachment in self.logger.get_item(self.current_step_uuid).attachments:
+            item.parameters.append(Parameter(name=PROMISE_PARAMETER, value=promise))
+        if stable_text_of(step) != step.name:
+            item.parameters.append(Parameter(name=STABLE_TEXT_PARAMETER, value=stable_text_of(step)))
+        for attachment in item.attachments:
             attachment.name = attachment.name.lstrip(".")  # the stock listener calls them ".text" and ".table"
 
     def stop_behave_step(self, step: Any) -> None:

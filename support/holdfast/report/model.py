@@ -19,7 +19,7 @@ from holdfast.report.requests import RequestFigures, requests_of
 from holdfast.report.restores import RestoreMeasurement, restores_of
 from holdfast.report.subjects import ReportTarget
 from holdfast.report.timeline.model import FaultTimeline
-from holdfast.report.timeline.storage import legacy_charts_of, timeline_of
+from holdfast.report.timeline.storage import charts_of, timeline_of
 from holdfast.report.verdict import (
     PromiseResults,
     RunVerdict,
@@ -61,14 +61,14 @@ class ScenarioReport:
     restores: Sequence[RestoreMeasurement] = ()
     inferences: Sequence[Inference] = ()
     timeline: FaultTimeline | None = None
-    legacy_charts: Sequence[Path] = ()  # what earlier releases have drawn in place of a timeline
+    charts: Sequence[Path] = ()  # SVG files to show in place of a timeline
     requests: RequestFigures | None = None  # only a watch records them
     writes_inconclusive: bool = False  # only a watch records that
 
     @property
     def has_timeline(self) -> bool:
-        """Whether there is a timeline or an earlier release's chart to show."""
-        return bool(self.timeline or self.legacy_charts)
+        """Whether there is a timeline or a chart to show."""
+        return bool(self.timeline or self.charts)
 
     @property
     def verdict(self) -> PromiseVerdict:
@@ -277,7 +277,7 @@ def read_run(results: Path, verdict: RunVerdict) -> RunReport:
             timeline=timeline_of(raw_result, results),
             requests=requests_of(raw_result, results),
             writes_inconclusive=has_inconclusive_read_back(raw_result, results),
-            legacy_charts=legacy_charts_of(raw_result, results),
+            charts=charts_of(raw_result, results),
         )
         checks.append(check)
     run = build_run_report(verdict, checks, read_environment(results), promises_in(results))

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import asdict, dataclass, replace
+from dataclasses import asdict, dataclass
 from datetime import datetime
 from math import inf
 from pathlib import Path
@@ -12,6 +12,7 @@ from typing import Any, Literal
 
 from holdfast.base.explanation import labelled
 from holdfast.report.attach import attach_json, read_attached
+from holdfast.report.labels import STABLE_TEXT_PARAMETER
 from holdfast.report.verdict import ScenarioResult, parse_result, promises_of_step, read_raw_results
 from holdfast.verdicts.downtime import format_downtime
 
@@ -19,8 +20,6 @@ OUTAGE = "Outage"  # the label of an outage's line on the console
 # Attachment names. Stored results are read by them.
 _JUDGED_ATTACHMENT = "How long customers waited"
 _OBSERVED_ATTACHMENT = "When nobody was served"
-# Written by release 16cc32e4. It repeats the judged outage.
-_LEGACY_OBSERVED_ATTACHMENT = "When customers were not served"
 
 
 @dataclass(frozen=True, slots=True)
@@ -38,7 +37,7 @@ class PublishedOutage:
     another: bool = False  # whether this is an additional outage, apart from the longest
     in_a_row: int = 0  # the number of successes after the last failure
     held: float = 0.0  # the seconds that those successes span
-    lost: int = 0  # only in results before 0.4.0, whose downtime includes this many lost writes
+    lost: int = 0  # the number of lost writes that the downtime includes
     failed: int | None = None  # the number of failed requests since the fault; None if it was not recorded
     under_own_load: bool = False  # whether holdfast's own load explains some of the scenario's failures
     successes_between: int = 0  # between the first failure and the last
@@ -62,6 +61,7 @@ class FaultOutage:
     result: ScenarioResult
     outage: PublishedOutage
     promise: str = ""  # the promise of the step that checked the outage, if the scenario tests several
+    stable_description: str = ""  # the description in the words that stay when a shipped feature is reworded
 
     @property
     def description_with_endpoint(self) -> str:
@@ -134,13 +134,16 @@ def fault_outages_of(raw_result: Mapping[str, Any], results: Path) -> list[Fault
     # Only steps validate their measurements. If anything is inconclusive, the other outages may be invalid.
     step_statuses = [step.get("status") for step in raw_result.get("steps", ())]
     is_conclusive = "broken" not in (result.status, *step_statuses)
-    for outage in _read_observed_outages(raw_result, results, [outage for _, outage in judged]):
+    for outage in _read_observed_outages(raw_result, results):
         if is_conclusive or outage.under_own_load:
             reported.append((fault, outage))
-    return [
-        FaultOutage(description + _outage_suffix(outage), result, outage, promise_by_outage.get(outage, ""))
-        for description, outage in reported
-    ]
+    stable_faults = _stable_faults(raw_result)
+    fault_outages = []
+    for description, outage in reported:
+        suffix, promise = _outage_suffix(outage), promise_by_outage.get(outage, "")
+        stable = stable_faults.get(description, description)
+        fault_outages.append(FaultOutage(description + suffix, result, outage, promise, stable + suffix))
+    return fault_outages
 
 
 def describe_faults(raw_result: Mapping[str, Any]) -> str:
@@ -163,7 +166,15 @@ def _is_then_step(step: Mapping[str, Any]) -> bool:
     return str(step["name"]).startswith("Then ")
 
 
-def _steps_with_faults(raw_result: Mapping[str, Any]) -> Iterator[tuple[Mapping[str, Any], str]]:
+def _stable_faults(raw_result: Mapping[str, Any]) -> dict[str, str]:
+    """Return the stable description of each fault of a result, by its description."""
+    pairs = zip(_steps_with_faults(raw_result), _steps_with_faults(raw_result, stable=True), strict=True)
+    return {fault: stable_fault for (_, fault), (_, stable_fault) in pairs}
+
+
+def _steps_with_faults(
+    raw_result: Mapping[str, Any], *, stable: bool = False
+) -> Iterator[tuple[Mapping[str, Any], str]]:
     """Yield each step that was run, with the text of the latest When step and its And steps ("" before the first)."""
     step_type = ""
     faults: list[str] = []
@@ -171,6 +182,9 @@ def _steps_with_faults(raw_result: Mapping[str, Any]) -> Iterator[tuple[Mapping[
         if step.get("status") == "skipped":
             continue
         keyword, _, text = str(step["name"]).partition(" ")
+        if stable:
+            parameters = {parameter["name"]: parameter.get("value") for parameter in step.get("parameters", ())}
+            text = parameters.get(STABLE_TEXT_PARAMETER) or text
         if keyword not in ("And", "But"):
             step_type = keyword
         if keyword == "When":
@@ -222,25 +236,11 @@ def _without_duplicates(judged: Sequence[tuple[str, PublishedOutage]]) -> list[t
     return unique
 
 
-def _read_observed_outages(
-    raw_result: Mapping[str, Any], results: Path, judged: Sequence[PublishedOutage]
-) -> Iterator[PublishedOutage]:
-    """Yield the outages that were observed during a scenario in addition to those that its steps have `judged`."""
+def _read_observed_outages(raw_result: Mapping[str, Any], results: Path) -> Iterator[PublishedOutage]:
+    """Yield the outages that were observed during a scenario in addition to those that its steps have judged."""
     for attached in read_attached(raw_result, results, _OBSERVED_ATTACHMENT):
         for fields in attached:
             yield PublishedOutage(**fields)
-
-    legacy: list[PublishedOutage] = []
-    for attached in read_attached(raw_result, results, _LEGACY_OBSERVED_ATTACHMENT):
-        legacy.extend(PublishedOutage(**fields) for fields in attached)
-    if not legacy:
-        return
-    longest, *others = legacy
-    was_judged = any(outage.most is None or outage.most >= longest.least for outage in judged if not outage.after)
-    if not was_judged:
-        yield longest
-    for outage in others:
-        yield replace(outage, another=True)
 
 
 def format_outage_duration(outage: PublishedOutage) -> str:

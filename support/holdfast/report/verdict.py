@@ -20,7 +20,8 @@ from holdfast.base.english import counted
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.explanation import Explanation
 from holdfast.base.plain_text import parse_message
-from holdfast.report.labels import RUN_ERROR_NAME
+from holdfast.migrations.results import convert_result
+from holdfast.report.labels import RUN_ERROR_NAME, STABLE_FEATURE_LABEL, STABLE_SCENARIO_LABEL
 from holdfast.report.stored_explanation import explanation_in, explanations_by_message
 from holdfast.report.subjects import ReportTarget, name_targets
 
@@ -43,7 +44,7 @@ RERUN_COMMAND_LABEL = "again"  # the result label with the command that reruns a
 MAX_LINE_CHARS = 1000  # summaries cut a line after this many characters; the result has the full text
 _AGREED = re.compile(r"\*\*Agreed for this platform \((\S+)\): (.*?)\.\*\*")  # as runner/agreed_limits.py writes it
 _TOPOLOGY_TAG = re.compile(r"needs\.\w+\.(no_)?(leader|failover)")  # a store matches one tag of each pair
-# The wait for all members before their data is read, in its current and its earlier wording.
+# The wait for all members before their data is read. "Complete" is a synonym.
 _RECOVERY_STEP = re.compile("is (healthy|complete) again")
 _PLURAL_VERBS = {"is": "are", "was": "were", "has": "have"}
 
@@ -89,6 +90,8 @@ class ScenarioResult:
     # The fields of `message` and of the messages in `outcomes_by_promise`. Earlier releases have not stored them.
     explanations: Mapping[str, Explanation] = field(default_factory=dict, compare=False, repr=False)
     steps: Sequence[ReportedStep] = field(default=(), compare=False, repr=False)
+    stable_feature: str = ""  # see scenario_ids.py; empty for a scenario without an id
+    stable_name: str = ""
 
     @property
     def decisive_step(self) -> ReportedStep | None:
@@ -399,6 +402,7 @@ def _read_attempt(file: Path) -> dict[str, Any]:
     try:
         raw_result: dict[str, Any] = json.loads(file.read_bytes())
         if raw_result.keys() >= {"name", "status"}:
+            convert_result(raw_result, file.parent)
             return raw_result
     except (OSError, ValueError, AttributeError):
         pass
@@ -513,6 +517,8 @@ def parse_result(raw_result: Mapping[str, Any]) -> ScenarioResult:
         rerun_command=str(label_values.get(RERUN_COMMAND_LABEL, "")),
         topologies=required_topologies(tag for name, tag in labels if name == "tag"),
         explanations=explanations_by_message(raw_result),
+        stable_feature=str(label_values.get(STABLE_FEATURE_LABEL, "")),
+        stable_name=str(label_values.get(STABLE_SCENARIO_LABEL, "")),
         steps=[_parse_step(step) for step in raw_result.get("steps", ())],
     )
 

@@ -18,7 +18,8 @@ from holdfast.findings.commands import holdfast_test
 from holdfast.findings.finding import Finding
 from holdfast.report.attach import attach_text
 from holdfast.report.attempts import settings_at_last_failure
-from holdfast.report.labels import bare_name_of, promise_of
+from holdfast.report.labels import promise_of
+from holdfast.report.scenario_ids import bare_name_of
 from holdfast.runner.feature_targets import target_of_feature
 from holdfast.runner.similar_promises import similar_promises
 from holdfast.runner.tags import promise_ids

@@ -6,7 +6,6 @@ from collections.abc import Collection, Mapping
 from datetime import date
 from typing import Any
 
-from holdfast.base.former_names import released_text_of
 from holdfast.profiles import Profile
 from holdfast.profiles.limit_checks import then_steps, whole_words
 from holdfast.profiles.overrides import ChangedLimit
@@ -36,9 +35,6 @@ def _replace_limits(scenario: Any, new_by_old: Mapping[str, str]) -> list[str]:
     for step in then_steps(scenario):
         if not whole_words(replacements).search(step.name) and whole_words(replacements).search(meaning_of(step)):
             step.name = meaning_of(step)  # its author wrote the limit in other words, such as "half a minute"
-        released_text = released_text_of(step, scenario)
-        if {*whole_words(replacements).findall(released_text)} - {*whole_words(replacements).findall(step.name)}:
-            step.name = released_text  # the profile quotes words that only this wording has
         replaced += whole_words(replacements).findall(step.name)
         step.name = whole_words(replacements).sub(lambda match: replacements[match[0]], step.name)
     return [f"{replacements[old]} instead of {old}" for old in dict.fromkeys(replaced)]

@@ -22,11 +22,12 @@ from holdfast.report.commands import read_commands
 from holdfast.report.exports.document import document_of
 from holdfast.report.exports.files import write_exports
 from holdfast.report.feature_text import protect_stored_names
-from holdfast.report.labels import RUN_ERROR_NAME, bare_name_of, system_of
+from holdfast.report.labels import RUN_ERROR_NAME, system_of
 from holdfast.report.metrics import read_latencies, read_resource_usage
 from holdfast.report.model import read_run
 from holdfast.report.outages import read_fault_outages
 from holdfast.report.proofs import read_proofs
+from holdfast.report.scenario_ids import bare_name_of
 from holdfast.report.summary import summary
 from holdfast.report.verdict import PromiseResults, RunVerdict, ScenarioResult, judge, read_raw_results, read_results
 from holdfast.runner.on_request import promises_on_request

@@ -22,6 +22,7 @@ from holdfast.profiles import GENERAL_FOLDERS, Profile
 from holdfast.profiles.stores import KINDS, QUEUE
 from holdfast.profiles.systems import SYSTEMS
 from holdfast.report.labels import NO_SYSTEM, system_of
+from holdfast.report.scenario_ids import id_of, stable_names_of, when_steps
 from holdfast.runner.agreed_limits import apply_limits
 from holdfast.runner.own_steps import meaning_of
 
@@ -194,10 +195,15 @@ def _bind_to_target(feature: Any, target: FeatureTarget, profiles: Mapping[str, 
     if target.shown_in_name:
         suffix = "".join(f", with {used}" for used in (target.store, target.dependency) if used)
         bound.name = f"{feature.name} ({target}{suffix})"
-    if target.store or target.dependency:
-        for scenario in bound.walk_scenarios():
+    for scenario in bound.walk_scenarios():
+        if id_of(scenario):
+            for step, text in zip(when_steps(scenario), stable_names_of(scenario).when, strict=False):
+                step.stable_text = text
+        if target.store or target.dependency:
             for step in scenario.all_steps:
                 step.name = substitute_store(target, profiles[target.profile], step.name)
+                if hasattr(step, "stable_text"):
+                    step.stable_text = substitute_store(target, profiles[target.profile], step.stable_text)
     if target.profile:
         apply_limits(bound, profiles[target.profile].limits)
     return bound

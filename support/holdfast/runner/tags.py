@@ -144,6 +144,7 @@ REGISTRY: tuple[Tag, ...] = (
     Tag("serial", "when", "injects no fault, but must not run in parallel with other scenarios"),
     *(Tag(severity.value, "report", "has this severity in the Allure report") for severity in Severity),
     Tag("allure.label.owner:x", "report", "has this Allure label. A link works too: `@allure.issue:URL`", _ALLURE),
+    Tag("id.NNN", "trace", "is the shipped scenario with this id, which stays when it is reworded", r"id\.\d+"),
     Tag("issue.NNN", "trace", "is the subject of the issue with this number", r"issue\.\d+"),
     Tag(
         "quarantine.until.2026-12-31",

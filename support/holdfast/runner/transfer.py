@@ -8,7 +8,7 @@ from behave.capture import Captured
 from behave.model_core import Status
 
 from holdfast.base.errors import ExplainedError, explanation_of
-from holdfast.report.labels import rule_of
+from holdfast.report.scenario_ids import rule_of
 from holdfast.report.stored_explanation import from_json, to_json
 
 Json = dict[str, Any]

@@ -17,7 +17,7 @@ from holdfast.commands.profile_check.check import check
 from holdfast.commands.profile_check.fault_plan.listing import add_fault_list
 from holdfast.faults import scripts
 from holdfast.profiles import Profile
-from holdfast.report.labels import bare_name_of
+from holdfast.report.scenario_ids import bare_name_of
 from holdfast.runner.reading import selection
 from holdfast.stores.mongodb.store import MongoDB
 from holdfast.stores.mysql import rules

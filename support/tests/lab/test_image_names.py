@@ -5,7 +5,8 @@ import re
 import pytest
 
 from holdfast.base.paths import examples_dir, package_dir
-from holdfast.profiles.observer import OWN_IMAGE, ObserverSection
+from holdfast.profiles import load_profile
+from holdfast.profiles.observer import OWN_IMAGE
 from holdfast_lab.embedded.layout import HERE
 
 FOLDERS = (package_dir(), examples_dir(), HERE)
@@ -39,5 +40,7 @@ def test_no_yaml_file_names_the_docker_hub_account_holdfast():
 
 
 @pytest.mark.parametrize("name", ["holdfast/observer:1", "docker.io/holdfast/observer:1"])
-def test_a_stored_profile_with_the_former_name_gets_the_local_image(name):
-    assert ObserverSection(image=name).image == "localhost/holdfast/observer:1"
+def test_a_stored_profile_with_the_former_name_gets_the_local_image(name, tmp_path):
+    file = tmp_path / "stored.yaml"
+    file.write_text(f"promises: []\ncluster: {{namespace: orders}}\nobserver: {{image: '{name}'}}")
+    assert load_profile(str(file)).observer.image == "localhost/holdfast/observer:1"

@@ -9,6 +9,7 @@ from xml.etree import ElementTree
 
 import pytest
 
+from holdfast.migrations.results import convert_result
 from holdfast.report.model import ScenarioReport
 from holdfast.report.page.scenarios import render_timeline
 from holdfast.report.redaction import Redactor
@@ -135,7 +136,8 @@ def test_a_scenario_stores_its_timeline_for_the_first_page(monkeypatch, tmp_path
 def test_the_chart_of_an_earlier_release_is_shown(tmp_path):
     (tmp_path / "chart").write_text("<svg/>")
     result = {"steps": [{"attachments": [{"name": "What customers got", "source": "chart"}]}]}
-    check = ScenarioReport(KEPT, legacy_charts=storage.legacy_charts_of(result, tmp_path))
+    convert_result(result, tmp_path)
+    check = ScenarioReport(KEPT, charts=storage.charts_of(result, tmp_path))
     assert "base64,PHN2Zy8+" in render_timeline(check)
 
 

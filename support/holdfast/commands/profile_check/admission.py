@@ -16,7 +16,7 @@ from holdfast.faults.crashes.ephemeral import pull_warning
 from holdfast.kube import ApiError, Cluster
 from holdfast.kube.admission import denial_message
 from holdfast.kube.workloads import list_owned_pods
-from holdfast.report.labels import bare_name_of
+from holdfast.report.scenario_ids import bare_name_of
 from holdfast.runner.cluster_setup import resolve_pod_source
 from holdfast.runner.dry_runs import DryRuns
 from holdfast.runner.step_faults import FAULT_TAGS

@@ -34,7 +34,7 @@ from holdfast.profiles import Profile
 from holdfast.profiles.live import complete_from_cluster
 from holdfast.profiles.stores import Server
 from holdfast.profiles.subject import narrow_profile
-from holdfast.report.labels import bare_name_of
+from holdfast.report.scenario_ids import bare_name_of
 from holdfast.runner import on_request, rbac
 from holdfast.runner.cluster_setup import create_guards
 from holdfast.runner.feature_targets import FeatureTarget, targets_of_file

@@ -9,7 +9,7 @@ from pathlib import Path
 import yaml
 
 from holdfast.base.yaml_files import UnreadableYaml
-from holdfast.profiles import format1
+from holdfast.migrations import profile_format1
 from holdfast.profiles.files import read
 
 
@@ -26,12 +26,12 @@ def rewrite(file: Path, lines: list[str]) -> Iterator[tuple[int, str, bool]]:
         if re.search(r"^kube\s*:", text, re.MULTILINE):  # most YAML files are not profiles
             yield 1, f"not upgraded: {error}.", True
         return
-    if not format1.is_format1(document.body):
+    if not profile_format1.is_format1(document.body):
         return
     if mistakes := list(document.mistakes("the profile")):
         yield 1, f"not upgraded: {' '.join(mistakes)}", True
         return
-    new, note = format1.convert_profile(document.body)
+    new, note = profile_format1.convert(document.body)
     yield 1, note, False
     commented = (line.strip() for line in lines if re.search(r"(^|\s)#", line))
     comments = [line if line.startswith("#") else f"# Format 1: {line}" for line in commented]

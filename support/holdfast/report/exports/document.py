@@ -7,7 +7,6 @@ from dataclasses import asdict
 from datetime import UTC, datetime
 from typing import Any
 
-from holdfast.base import former_names
 from holdfast.base.explanation import Suggestion
 from holdfast.report.changes import RunComparison, TrendPoint
 from holdfast.report.issues import Issue, issues_with_status
@@ -74,14 +73,13 @@ def _promise_to_json(promise_report: PromiseReport) -> Json:
 def _check_to_json(check: ScenarioReport, changes: RunComparison) -> Json:
     """Return the entry of `results.json` for one scenario, with its outages and their trends."""
     result = check.result
-    shipped_folder = "" if result.user_location else result.folder
     return {
         "id": result.history_id,
         "subject": result.subject,
         "feature": result.feature,
         "scenario": result.name,
-        "released_feature": former_names.released_feature_name(shipped_folder, result.feature),
-        "released_scenario": former_names.released_result_name(shipped_folder, result.name),
+        "released_feature": result.stable_feature or result.feature,
+        "released_scenario": result.stable_name or result.name,
         "promises": list(result.promises),
         "verdict": check.verdict,
         "why": result.first_line or None,
@@ -105,10 +103,9 @@ def _restore_to_json(restore: RestoreMeasurement) -> Json:
 
 
 def _outage_to_json(fault_outage: FaultOutage, trend: Sequence[TrendPoint]) -> Json:
-    shipped_folder = "" if fault_outage.result.user_location else fault_outage.result.folder
     return {
         "fault": fault_outage.description,
-        "released_fault": former_names.released_fault(shipped_folder, fault_outage.description),
+        "released_fault": fault_outage.stable_description or fault_outage.description,
         "way_in": fault_outage.outage.who,
         **_bounds_to_json(fault_outage.outage),
         "limit_s": fault_outage.outage.promised,

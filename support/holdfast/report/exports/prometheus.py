@@ -74,7 +74,7 @@ def _measurement_samples(checks: Iterable[Json]) -> Iterator[_Sample]:
         return labels | {"nth": str(occurrences[key])}
 
     for check in checks:
-        scenario_labels = {name: _as_released(check, name) for name in ("subject", "feature", "scenario")}
+        scenario_labels = {name: _stable_label(check, name) for name in ("subject", "feature", "scenario")}
         labels = unique_labels(**scenario_labels)
         yield from ((name, labels, check[name]) for name in ("writes_confirmed", "writes_lost"))
         for figure, bounds in (check.get("restore") or {}).items():
@@ -84,15 +84,15 @@ def _measurement_samples(checks: Iterable[Json]) -> Iterator[_Sample]:
             yield "restore_upper_bound_seconds", restore_labels, upper_s
             yield "restore_limit_seconds", restore_labels, bounds["limit_s"]
         for outage in check["outages"]:
-            way_in = outage["way_in"].replace("writes to the primary", "writes to the leader")  # as it was released
-            labels = unique_labels(**scenario_labels, fault=_as_released(outage, "fault"), way_in=way_in)
+            way_in = outage["way_in"].replace("writes to the primary", "writes to the leader")  # labels never change
+            labels = unique_labels(**scenario_labels, fault=_stable_label(outage, "fault"), way_in=way_in)
             yield "outage_lower_bound_seconds", labels, outage["lower_s"]
             yield "outage_upper_bound_seconds", labels, "+Inf" if outage["upper_s"] is None else outage["upper_s"]
             yield "outage_limit_seconds", labels, outage["limit_s"]
 
 
-def _as_released(entry: Json, name: str) -> str:
-    """Return a field in its released wording, so that rewording a feature does not end a time series."""
+def _stable_label(entry: Json, name: str) -> str:
+    """Return the stable form of a field, so that rewording a feature does not end a time series."""
     return str(entry.get(f"released_{name}", entry[name]))
 
 

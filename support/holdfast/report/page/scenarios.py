@@ -75,12 +75,12 @@ def render_downtime(check: ScenarioReport) -> str:
 
 
 def render_timeline(check: ScenarioReport) -> str:
-    """Render a scenario's timeline, or the charts that an earlier release has drawn. Return "" if it has neither."""
+    """Render a scenario's timeline, or else its charts. Return "" if it has neither."""
     if check.timeline:
         caption = bullets(map(escape_text, check.timeline.caption()))
         return f"<figure>{draw_timeline(check.timeline)}<figcaption>{caption}</figcaption></figure>"
     images = ""
-    for file in check.legacy_charts:
+    for file in check.charts:
         encoded = base64.b64encode(file.read_bytes()).decode("ascii")
         images += f'<img alt="Timeline" src="data:image/svg+xml;base64,{encoded}">'
     return f"<figure>{images}</figure>" if images else ""

@@ -22,7 +22,6 @@ from holdfast.report.timeline.svg import draw_timeline
 
 PICTURE_ATTACHMENT = "Timeline"
 _DATA_ATTACHMENT = "Timeline data"
-_LEGACY_CHART_ATTACHMENT = "What customers got"
 
 
 def attach_timeline(timeline: FaultTimeline) -> None:
@@ -56,13 +55,6 @@ def _parse_timeline(fields: Mapping[str, Any]) -> FaultTimeline:
     )
 
 
-def legacy_charts_of(raw_result: Mapping[str, Any], results: Path) -> list[Path]:
-    """Return the SVG files that earlier releases attached to a result's steps in place of a timeline."""
-    charts = []
-    for attachment in raw_result.get("attachments", ()):
-        file = results / attachment["source"]
-        if attachment["name"] == _LEGACY_CHART_ATTACHMENT and file.is_file():
-            charts.append(file)
-    for step in raw_result.get("steps", ()):
-        charts += legacy_charts_of(step, results)
-    return charts
+def charts_of(raw_result: Mapping[str, Any], results: Path) -> list[Path]:
+    """Return the SVG files that a result has in place of a timeline."""
+    return [results / source for source in raw_result.get("charts", ()) if (results / source).is_file()]

@@ -11,12 +11,11 @@ from typing import Any
 
 from allure_behave.utils import get_fullname
 from allure_commons.types import LabelType
-from behave.model_type import FileLocation
 
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.base.former_names import released
 from holdfast.base.paths import path_in_workspace
 from holdfast.report.labels import labels_of
+from holdfast.report.scenario_ids import stable_names_of
 from holdfast.runner import workspace
 
 VARIABLE = "ALLURE_TESTPLAN_PATH"
@@ -34,11 +33,14 @@ class AllurePlanEntry:
 def _entries_for(scenario: Any, plan: list[AllurePlanEntry]) -> set[AllurePlanEntry]:
     """Return the plan's entries that match a scenario by `@allure.id`, "Feature: Scenario" or `file:line`."""
     ids = {label.value for label in labels_of(scenario) if label.name == LabelType.ID}
-    former = released(scenario)  # a plan may have been made from the results of an earlier release
-    names = {get_fullname(scenario), f"{former.feature}: {former.bare_name}"}
-    for line in (scenario.line, former.line):
-        location = FileLocation(scenario.location.filename, line)
-        names |= {f"{path_in_workspace(scenario.filename)}:{line}", str(location), workspace.display_location(location)}
+    stable = stable_names_of(scenario)
+    names = {
+        get_fullname(scenario),
+        f"{stable.feature}: {stable.name}",
+        f"{path_in_workspace(scenario.filename)}:{scenario.line}",
+        str(scenario.location),
+        workspace.display_location(scenario.location),
+    }
     return {entry for entry in plan if entry.id in ids or entry.selector in names}
 
 

@@ -2,17 +2,13 @@
 
 from __future__ import annotations
 
-import os
-import sys
 from collections.abc import Iterator
 from copy import deepcopy
-from pathlib import Path
 from typing import Any
 
 from holdfast.base.releases import upgrade_table
 from holdfast.base.yaml_files import YamlKeyPath
 
-_WARNED_VARIABLE = "HOLDFAST_FORMAT_NOTED"  # lists the files that this process or its parent has already warned about
 _KINDS = ("Deployment", "StatefulSet", "DaemonSet")
 
 
@@ -22,7 +18,7 @@ def is_format1(body: Any) -> bool:
     return {"system", "kube"} <= keys and keys.isdisjoint({"promises", "cluster"})
 
 
-def convert_profile(body: dict[str, Any]) -> tuple[dict[str, Any], str]:
+def convert(body: dict[str, Any]) -> tuple[dict[str, Any], str]:
     """Convert a raw profile from format 1. Return it with a note about obsolete keys and the new data-loss opt-in."""
     new, obsolete = deepcopy(upgrade_table("profile_base")), []
     for path, value in _flatten(body, ()):
@@ -45,21 +41,6 @@ def convert_profile(body: dict[str, Any]) -> tuple[dict[str, Any], str]:
             parent[target[-1]] = f"{value}{suffix}" if suffix else value
     guard = "Stopping a primary that could lose confirmed writes now needs `allow: {data_loss: {<name>: <reason>}}`."
     return new, f"Obsolete keys, which have no effect: {', '.join(obsolete) or 'none'}. {guard}"
-
-
-def convert_and_warn(body: dict[str, Any], file: Path) -> dict[str, Any]:
-    """Convert a raw profile from format 1, and warn once per command that its file is outdated."""
-    new, note = convert_profile(body)
-    warn_once(file, f"{file.name} is in format 1, which is old; `holdfast upgrade {file}` converts it. {note}")
-    return new
-
-
-def warn_once(file: Path, message: str) -> None:
-    """Print a message about an outdated profile, unless this command has already printed one about that file."""
-    noted = os.environ.get(_WARNED_VARIABLE, "")
-    if str(file.absolute()) not in noted.splitlines():
-        os.environ[_WARNED_VARIABLE] = f"{noted}\n{file.absolute()}"
-        sys.stderr.write(f"{message}\n")
 
 
 def _flatten(node: Any, path: YamlKeyPath) -> Iterator[tuple[YamlKeyPath, Any]]:

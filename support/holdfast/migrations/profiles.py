@@ -1,0 +1,51 @@
+"""Converts a profile of an earlier release when it is loaded, and finds the shipped profiles that have moved."""
+
+from __future__ import annotations
+
+import os
+from pathlib import Path
+from typing import Any
+
+from holdfast.base.paths import examples_dir
+from holdfast.migrations import profile_format1
+from holdfast.migrations.limits import convert_limit
+
+# With these names of the observer's image, a node would pull it from a stranger's account on Docker Hub.
+_FORMER_IMAGES = ("holdfast/observer:1", "docker.io/holdfast/observer:1")
+
+
+def convert_profile(body: Any, file: Path) -> tuple[Any, str]:
+    """Return a raw profile in today's form, and a warning for the user or "". Invalid parts stay as they are."""
+    warning = ""
+    if profile_format1.is_format1(body):
+        body, note = profile_format1.convert(body)
+        warning = f"{file.name} is in format 1, which is old; `holdfast upgrade {file}` converts it. {note}"
+    if not isinstance(body, dict):
+        return body, warning
+    observer = body.get("observer")
+    if isinstance(observer, dict) and observer.get("image") in _FORMER_IMAGES:
+        body = body | {"observer": observer | {"image": "localhost/holdfast/observer:1"}}
+    if isinstance(body.get("limits"), dict):
+        limits = {
+            promise: convert_limit(promise, limit) if isinstance(limit, dict) else limit
+            for promise, limit in body["limits"].items()
+        }
+        body = body | {"limits": limits}
+    return body, warning
+
+
+def moved_profile(path: str) -> Path | None:
+    """Return the current location of a shipped profile, given its path in release 15a9604.
+
+    Return None if the given path still exists, or was not that of a shipped profile.
+    """
+    _, in_support, old = f"/{Path(path).as_posix()}".rpartition("/support/")
+    folder, _, name = old.rpartition("/")
+    if not in_support or os.path.exists(path):
+        return None
+    if folder == "tests/profiles":
+        return next((file for file in examples_dir().glob("*/profiles/*.yaml") if file.name == name), None)
+    if folder == "profiles":
+        old = f"reference/{Path(name).stem.replace('-', '_')}/profile.yaml"
+    file = examples_dir() / old.removeprefix("reference/")
+    return file if old.startswith("reference/") and os.path.isfile(file) else None
