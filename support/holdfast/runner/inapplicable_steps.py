@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import re
-import sys
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import cache, cached_property, partial
@@ -24,16 +23,10 @@ from holdfast.report.labels import system_of
 from holdfast.runner import vocabulary
 from holdfast.runner.basic_steps import find_unopened_pages, why_cannot_run
 from holdfast.runner.feature_targets import ANY_STORE, entries_tested_by, runs_for
-from holdfast.runner.own_steps import (
-    has_no_new_wording,
-    is_defined_without_new_wordings,
-    meaning_of,
-    readings_of,
-    registry,
-)
+from holdfast.runner.own_steps import meaning_of, readings_of, registry
 from holdfast.runner.step_faults import undeclared_fault_errors
 from holdfast.runner.tags import needs
-from holdfast.runner.traffic_plan import find_missing_steps
+from holdfast.runner.traffic_plan import mistakes_in, plan_of
 from holdfast.runner.vocabulary import StepScope
 from holdfast.runner.wording.reading import Reading, is_journey
 from holdfast.runner.wording.words import preferred_spelling
@@ -73,12 +66,8 @@ def find_inapplicable_steps(scenarios: Sequence[Any], step_registry: StepRegistr
         if targets:
             scenario_errors += find_unopened_pages(scenario)
         for profile in filter(None, (target.profile for target in targets)):
-            scenario_errors += find_missing_steps(scenario, profile)
-            for mistake in find_unclear_members(scenario, profile, step_registry):
-                if has_no_new_wording(scenario, step_registry):  # an earlier release ran the other scenarios
-                    sys.stderr.write(f"Warning: {mistake} Until then, the scenario is inconclusive.\n")
-                else:
-                    scenario_errors.append(mistake)
+            scenario_errors += mistakes_in(plan_of(scenario, profile))
+            scenario_errors += find_unclear_members(scenario, profile, step_registry)
     errors += dict.fromkeys(scenario_errors)
     if undefined := [(step, targets) for step, targets, _ in definitions if not readings_of(step, step_registry)]:
         with vocabulary.all_steps_loaded():  # they may belong to a system that this run has not loaded
@@ -111,21 +100,15 @@ def applicability_in(file: str, profiles: Sequence[str] = ()) -> Callable[[Readi
 
 
 def _find_journey_errors(scenario: Any, targets: Sequence[_Target], step_registry: StepRegistry) -> Iterator[str]:
-    """Yield an error for each journey action that lacks a value, or that has the same text as a shipped step."""
+    """Yield an error for each journey action that lacks a value."""
     profiles = [target.profile for target in targets if target.profile]
     if not step_text.all_action_names(vocabulary.registered_scope().profiles):
         return
     action_steps = []
     for step in scenario.all_steps:
         definition = step_registry.find_step_definition(step)
-        actions = (action for action in step_registry.steps[step.step_type] if ":SiteAction}" in action.pattern)
-        match = next(filter(None, (action.match(step.name) for action in actions)), None)
-        if not match or registry.is_new(Reading(definition, meaning_of(step))):
-            continue
-        if ":SiteAction}" in definition.pattern:
+        if definition and is_journey(definition) and (match := definition.match(step.name)):
             action_steps.append((step, match))
-        elif not vocabulary.owners_of(definition.location.filename):  # a system's steps may overlap with its actions
-            yield f'{step.location}: "{step.name}" is also a shipped step. Rename the action in your profile.'
     for profile in profiles:
         yield from validation.find_step_errors(profile, action_steps)
 
@@ -224,11 +207,12 @@ class _StepChecker:
         reading = Reading(definition, meaning_of(step))
         for target in targets:
             reason = self.why_inapplicable(reading, target)
-            if not reason and (ambiguity := _why_store_is_ambiguous(reading, target)):
-                is_released = is_defined_without_new_wordings(step, registry)
-                reason = ambiguity if is_user_feature(step.filename) and not is_released else ""
             if not reason and is_user_feature(step.filename):
-                reason = _why_website_is_ambiguous(reading, target) or _why_data_is_ignored(step, definition)
+                reason = (
+                    _why_store_is_ambiguous(reading, target)
+                    or _why_website_is_ambiguous(reading, target)
+                    or _why_data_is_ignored(step, definition)
+                )
             if reason:
                 yield f'{step.location}: "{step.name}" {reason}'
 

@@ -1,4 +1,4 @@
-"""Lets a team's step override a shipped step, so that a release can add steps without breaking a team's features."""
+"""Decides which definition runs a step: the team's own, then a shipped one as it is written, then a synonym."""
 
 from __future__ import annotations
 
@@ -12,15 +12,12 @@ from behave.matchers import make_step_matcher
 from behave.runner import the_step_registry
 from behave.step_registry import AmbiguousStep, StepRegistry
 
-from holdfast.base.former_names import was_reworded
 from holdfast.base.paths import shipped_dir
 from holdfast.runner.context_state import holdfast_values
 from holdfast.runner.reading.spelling import spelling_variants
 from holdfast.runner.wording.reading import Reading, is_journey
-from holdfast.runner.wording.table import read_table
 
 if TYPE_CHECKING:  # slow to import
-    from holdfast.runner.wording.released import ReleasedWordings
     from holdfast.runner.wording.translator import Translator
 
 # The one that behave's decorators fill and its runner reads. `behave.step_registry.registry` is replaced by an empty
@@ -29,15 +26,12 @@ registry = the_step_registry
 
 
 class _OwnStepsFirst(StepRegistry):  # type: ignore[misc]
-    """A registry in which a team's or plugin's step overrides a shipped step with the same wording.
+    """A registry in which any step of a team, a plugin or a profile's action wins over a shipped step.
 
-    Shipped features always use the shipped step. A team's pattern that merely matches a shipped step as well loses, as
-    it does in behave, unless that wording is new or its victim has `yields` set. Synonyms come last.
+    Only the shipped features use the shipped step even then.
     """
 
-    # `vocabulary` sets these two when it has loaded the shipped steps.
-    translator: Translator | None = None
-    released: ReleasedWordings | None = None
+    translator: Translator | None = None  # set by `vocabulary` when it has loaded the shipped steps
 
     _cached_definitions: dict[str, list[Any]] | None = None  # the definitions for which `_match_cache` holds
     _match_cache: dict[tuple[str, str], Any]
@@ -50,29 +44,16 @@ class _OwnStepsFirst(StepRegistry):  # type: ignore[misc]
         except AmbiguousStep:
             definitions, added = self.steps[keyword.lower()], make_step_matcher(func, step_text, keyword.lower())
             if _is_shipped(added):
-                competing = [definition for definition in definitions if definition.matches(step_text)]
-                if any(map(_is_shipped, competing)):
+                if any(_is_shipped(definition) and definition.matches(step_text) for definition in definitions):
                     raise
-                # environment.py has imported the team's steps before the shipped ones were loaded.
-                if step_text not in read_table("released")["patterns"]:  # it must not change their order
-                    definitions.append(added)
-                    return
-                definitions[:] = [
-                    *(definition for definition in definitions if definition not in competing),
-                    added,
-                    *competing,
-                ]
-                for definition in competing:
-                    definition.replaces = True
+                definitions.append(added)  # environment.py has imported the team's steps before the shipped ones
                 return
             team_registry = StepRegistry()
             team_definitions = [candidate for candidate in definitions if not _is_shipped(candidate)]
             team_registry.steps[keyword.lower()] = team_definitions
             count_before = len(team_definitions)
             team_registry.add_step_definition(keyword, step_text, func)
-            for definition in team_definitions[count_before:]:  # none if its module is imported a second time
-                definition.replaces = True
-                definitions.append(definition)
+            definitions.extend(team_definitions[count_before:])  # none if its module is imported a second time
 
     def is_good_step_definition(self, step_matcher: Any) -> bool:
         """Return whether a definition's pattern is a valid regular expression, and report it if not.
@@ -94,27 +75,15 @@ class _OwnStepsFirst(StepRegistry):  # type: ignore[misc]
         if first and _is_own(first) and in_shipped_feature:
             shipped = _matching(shipped_definitions()[step.step_type], step.name)
             return self._translate(step, shipped[:1], shipped=True) or exact
-        if first and not _is_shipped(first):
-            return exact
-        if not in_shipped_feature and (own := self._find_overriding(step, first)):
+        if not in_shipped_feature and (own := self._find_own(step)):
             return [own]
         return self._translate(step, exact, shipped=in_shipped_feature)
 
-    def _find_overriding(self, step: Any, shipped: Any) -> Reading | None:
-        """Return the team's step or action that runs in place of the matching `shipped` definition, or of none."""
-        definitions = self.own_definitions(step.step_type)
-        candidates: list[Reading] = []
+    def _find_own(self, step: Any) -> Reading | None:
+        """Return the team's step or action that matches. A definition with the step's very words comes first."""
         for spelling in dict.fromkeys([step.name, *spelling_variants(step.name)]):
-            candidates += _matching(definitions, spelling)
-        if not candidates:
-            return None
-        if shipped is None or self.is_new(Reading(shipped, step.name)):
-            return candidates[0]
-        yields = any(getattr(value, "yields", False) for value in Reading(shipped, step.name).values.values())
-        for candidate in candidates:
-            is_teams_step = candidate.text == step.name and not _is_shipped(candidate.definition)
-            if is_teams_step and (yields or _replaces(candidate.definition, shipped)):
-                return candidate
+            if readings := _matching(self.own_definitions(step.step_type), spelling):
+                return next((reading for reading in readings if reading.definition.pattern == spelling), readings[0])
         return None
 
     def _translate(self, step: Any, exact: list[Reading], *, shipped: bool) -> list[Reading]:
@@ -124,13 +93,8 @@ class _OwnStepsFirst(StepRegistry):  # type: ignore[misc]
         readings = exact
         if not (exact and exact[0].is_supported()):
             readings = self.translator.readings(step.step_type, step.name, shipped=shipped) or exact
-        if shipped and was_reworded(step.filename):
-            return [reading.without_synonyms() for reading in readings]
-        return readings
-
-    def is_new(self, reading: Reading) -> bool:
-        """Return whether a reading has a shipped wording that earlier releases did not accept."""
-        return self.released is not None and not _is_own(reading.definition) and reading not in self.released
+        is_shipped_file = shipped and os.path.exists(step.filename)
+        return [reading.without_synonyms() for reading in readings] if is_shipped_file else readings
 
     def own_definitions(self, step_type: str) -> list[Any]:
         """Return the definitions of teams, plugins and journey actions that a step of this type can match."""
@@ -159,7 +123,7 @@ class _OwnStepsFirst(StepRegistry):  # type: ignore[misc]
     def clear(self) -> None:
         """Forget all definitions, and their synonyms."""
         super().clear()
-        self.translator = self.released = None
+        self.translator = None
 
     def find_match(self, step: Any) -> Any:
         """Return behave's match for a step, with its function and arguments, or None if the step is undefined."""
@@ -186,20 +150,11 @@ def meaning_of(step: Any) -> str:
     return readings[0].text if len(readings) == 1 else str(step.name)
 
 
-def is_defined_without_new_wordings(step: Any, step_registry: StepRegistry) -> bool:
-    """Return whether a step, exactly as it stands, is a team's own or has a released wording."""
-    if not isinstance(step_registry, _OwnStepsFirst):
-        return step_registry.find_step_definition(step) is not None
-    first = step_registry.find_first_definition(step)
-    if first is None:
-        return False
-    is_new = step_registry.is_new(Reading(first, step.name))
-    return not is_new or bool(_matching(step_registry.own_definitions(step.step_type), step.name))
-
-
-def has_no_new_wording(scenario: Any, step_registry: StepRegistry = registry) -> bool:
-    """Return whether an earlier release understood every step of a scenario."""
-    return all(is_defined_without_new_wordings(step, step_registry) for step in scenario.all_steps)
+def is_defined_as_written(step: Any, step_registry: StepRegistry = registry) -> bool:
+    """Return whether a step matches a definition without any synonym."""
+    if isinstance(step_registry, _OwnStepsFirst):
+        return step_registry.find_first_definition(step) is not None
+    return step_registry.find_step_definition(step) is not None
 
 
 def shipped_definitions() -> dict[str, list[Any]]:
@@ -220,13 +175,6 @@ def _is_own(definition: Any) -> bool:
     return is_journey(definition) or not _is_shipped(definition)
 
 
-def _replaces(definition: Any, shipped: Any) -> bool:
-    """Return whether a definition has the wording of a shipped one. behave does not compare `@step` with the others."""
-    if definition.step_type == "step":
-        return bool(shipped.matches(definition.pattern))
-    return hasattr(definition, "replaces")
-
-
 def _run_with_holdfast_values(run: Callable[[Any], None], step: Any, context: Any) -> None:
     """Run a step while `context.world` and the like have holdfast's values, even if the team uses those names."""
     around_step = getattr(context, "holdfast_around_step", None)  # set by the hook `before_scenario`
@@ -238,7 +186,7 @@ def _run_with_holdfast_values(run: Callable[[Any], None], step: Any, context: An
 
 
 def prefer_own_steps() -> None:
-    """Make a team's steps override shipped steps with the same wording.
+    """Make a team's steps override the shipped ones.
 
     behave's registry is changed in place, because its decorators and its runner are bound to that object.
     """
@@ -259,3 +207,6 @@ def _is_in_shipped_folder(folder: str, file: str) -> bool:
 def _is_below(file: str, root: Path, folder: str) -> bool:
     """Return whether a file is inside `root / folder`, after resolving symbolic links."""
     return Path(file).resolve().is_relative_to((root / folder).resolve())
+
+
+is_defined_without_new_wordings = is_defined_as_written

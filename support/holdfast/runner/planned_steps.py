@@ -19,8 +19,6 @@ from holdfast.checks.workloads.replacement import SampleStart
 from holdfast.failover.base_store import begin_writing, find_any_store
 from holdfast.failover.failover import Failover
 from holdfast.runner.basic_steps import checks_a_page
-from holdfast.runner.inapplicable_steps import find_unclear_members
-from holdfast.runner.own_steps import registry
 from holdfast.runner.traffic_plan import EVERY_STREAM, JUDGING, PlannedStep, Role, TrafficPlan, mistakes_in, plan_of
 from holdfast.scenario.incident import Incident
 from holdfast.scenario.injection.injector import injector
@@ -52,8 +50,6 @@ def run_step(world: World, scenario: Any, step: Any, run: Callable[[], None]) ->
 
 def _begin(world: World, scenario: Any) -> TrafficPlan:
     """Make the scenario's plan. If a fault names a database, "the database" means that one in every step."""
-    if unclear := next(find_unclear_members(scenario, world.installation.profile, registry), ""):
-        raise Unknown(unclear)
     plan = plan_of(scenario, world.installation.profile)
     if world.find_traffic():  # a team's hook has started it
         plan = replace(plan, steps=[])
@@ -115,7 +111,7 @@ def _run_with_stream(world: World, plan: TrafficPlan, planned: PlannedStep, run:
             _collect_evidence(world, plan, planned)
         run()
         has_several_faults = len(plan.before(planned).with_role(Role.FAULT)) > 1
-        if planned.role is Role.REQUESTS and has_several_faults and not plan.is_released:
+        if planned.role is Role.REQUESTS and has_several_faults:
             first_fault_at = min((fault.started_at for fault in injector(world).injected), default=inf)
             outcomes.require_all_failures_counted(world.traffic, first_fault_at)
 

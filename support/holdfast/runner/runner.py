@@ -38,7 +38,6 @@ from holdfast.report.feature_text import protect_features
 from holdfast.report.folders import require_writable_results_dir, results_dir
 from holdfast.report.labels import separate_duplicates, system_of
 from holdfast.runner import (
-    earlier_selections,
     formatter_setup,
     on_request,
     outline_rows,
@@ -308,7 +307,6 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
     def _narrow_selection(self) -> None:
         """Apply the test plan, and leave out or refuse the shipped faults that the selection does not ask for."""
         allure_plan.deselect_unplanned(self.features, sys.stdout.write)
-        earlier_selections.deselect_newer_faults(self.features, self.config, sys.stdout.write)
         if not self.uses_holdfast:
             return
         applicable = self._applicable_features(self.features)

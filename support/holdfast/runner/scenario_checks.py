@@ -13,7 +13,7 @@ from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.paths import workspace_dir
 from holdfast.runner.grammar import is_disruptive
 from holdfast.runner.order import selected_scenarios
-from holdfast.runner.own_steps import is_defined_without_new_wordings, readings_of
+from holdfast.runner.own_steps import readings_of
 from holdfast.runner.reading import mistakes
 from holdfast.runner.workspace import configuration_files
 
@@ -51,10 +51,11 @@ def reject_untagged_faults(features: Iterable[Any], config: Any, step_registry: 
     for scenario in selected_scenarios(features, config):
         if {"disruptive", "destructive"} & set(map(str, scenario.effective_tags)):
             continue
-        is_disabled = any(map(_DISABLING_TAG.fullmatch, scenario.effective_tags))
+        if any(map(_DISABLING_TAG.fullmatch, scenario.effective_tags)):
+            continue
         for step in scenario.all_steps:
-            if step.step_type == "then" or (is_disabled and not is_defined_without_new_wordings(step, step_registry)):
-                continue  # an unfinished scenario must not stop a run because holdfast has learnt its words
+            if step.step_type == "then":
+                continue
             if any(is_disruptive(reading.definition.func) for reading in readings_of(step, step_registry)):
                 errors.append(
                     f'{step.location}: "{step.name}" disturbs the system, and the scenario has no tag that says so. '

@@ -21,7 +21,7 @@ from holdfast.profiles.stores import CACHE, DATABASE, KINDS, member_of
 from holdfast.profiles.systems import systems_in
 from holdfast.runner import vocabulary
 from holdfast.runner.grammar import is_disruptive
-from holdfast.runner.own_steps import has_no_new_wording, is_defined_without_new_wordings, readings_of, registry
+from holdfast.runner.own_steps import readings_of, registry
 from holdfast.scenario.injection.victim import Victim, VictimAction, fault_words_in
 from holdfast.scenario.traffic.streams import CUSTOMERS
 
@@ -111,7 +111,6 @@ class TrafficPlan:
 
     steps: Sequence[PlannedStep]
     profile: Profile
-    is_released: bool = False  # the scenario has no new wording, so it may have been written for an earlier release
     adds_page_traffic: bool = False  # holdfast acts as if the scenario began with "customers are looking at pages"
 
     def with_role(self, *roles: Role) -> list[PlannedStep]:
@@ -140,8 +139,6 @@ class TrafficPlan:
     @property
     def added_streams(self) -> list[str]:
         """The stores to which holdfast must write by itself, because a step needs that and no Given does it."""
-        if self.is_released:  # an upgrade must not begin to write to a store
-            return []
         judging = self.with_role(*JUDGING)
         nouns = []
         for step in judging:
@@ -205,14 +202,14 @@ def plan_of(scenario: Any, profile: Profile) -> TrafficPlan:
     if not is_user_feature(scenario.filename) or systems_in(profile.promises):
         return TrafficPlan([], profile)
     steps = [_plan_step(step, profile) for step in scenario.all_steps]
-    plan = TrafficPlan(steps, profile, is_released=has_no_new_wording(scenario))
+    plan = TrafficPlan(steps, profile)
     return replace(plan, adds_page_traffic=_may_add_page_traffic(plan) and _needs_page_traffic(plan))
 
 
 def _may_add_page_traffic(plan: TrafficPlan) -> bool:
     """Return whether requests for the website's page can stand in for a missing Given."""
     faults = plan.with_role(Role.FAULT)
-    if plan.is_released or not faults or len(plan.profile.web) != 1 or CUSTOMERS in plan.given_streams:
+    if not faults or len(plan.profile.web) != 1 or CUSTOMERS in plan.given_streams:
         return False
     if plan.before(faults[-1]).with_role(Role.UNKNOWN) or plan.after(faults[0]).with_role(Role.TRAFFIC):
         return False
@@ -281,38 +278,14 @@ def _store_named_in(arguments: Mapping[str, Any], profile: Profile) -> str:
     return str(arguments.get("store", ""))
 
 
-def find_missing_steps(scenario: Any, profile: Profile) -> Iterator[str]:
-    """Yield the mistakes in a scenario's plan, before the run.
-
-    A scenario with only released wordings is checked when it begins instead, so that the others still run.
-    """
-    plan = plan_of(scenario, profile)
-    if not plan.is_released:
-        yield from mistakes_in(plan)
-
-
 def mistakes_in(plan: TrafficPlan) -> Iterator[str]:
     """Yield an error with its remedy for each step that is ambiguous, or could judge nothing."""
     for step in plan.steps:
-        if plan.is_released:  # a team's hook may start its traffic, choose its store or inject its fault
-            reason = _why_no_writes(plan, step)
-        else:
-            reason = _why_store_is_unclear(plan, step)
-            if step.role in JUDGING and not plan.before(step).with_role(Role.UNKNOWN):
-                reason = reason or _why_no_evidence(plan, step)
+        reason = _why_store_is_unclear(plan, step)
+        if step.role in JUDGING and not plan.before(step).with_role(Role.UNKNOWN):
+            reason = reason or _why_no_evidence(plan, step)
         if reason:
             yield f'{step.step.location}: "{step.step.name}" {reason}'
-
-
-def _why_no_writes(plan: TrafficPlan, step: PlannedStep) -> str:
-    """Return a reason if a step says that a store accepts writes, but would judge traffic that cannot write to it."""
-    earlier = plan.before(step)
-    if step.role is not Role.DOWNTIME or not step.store or earlier.with_role(Role.UNKNOWN):
-        return ""
-    if not earlier.given_streams or step.store in earlier.given_streams or earlier.customers_may_write:
-        return ""
-    remedy = f'Add "Given data is being saved in the {step.store} all the time".'
-    return f"would prove nothing, because no Given writes to the {step.store}. {remedy}"
 
 
 def _why_store_is_unclear(plan: TrafficPlan, step: PlannedStep) -> str:
@@ -353,8 +326,6 @@ def _why_no_evidence(plan: TrafficPlan, step: PlannedStep) -> str:
     streams = [*plan.given_streams, *plan.added_streams]
     if not streams:
         return f'needs traffic. {_ADD_CUSTOMERS} Or add "Given data is being saved in the database all the time".'
-    if is_defined_without_new_wordings(step.step, registry):
-        return ""
     involved = [*plan.given_streams, *(fault.store for fault in faults)]
     if step.role is Role.DATA and step.store and step.store not in involved:
         return (

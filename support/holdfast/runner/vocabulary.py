@@ -37,12 +37,11 @@ from holdfast.failover import step_vocabulary
 from holdfast.failover.store import KINDS
 from holdfast.journeys import step_text
 from holdfast.profiles import GENERAL_FOLDERS, Profile, known_profiles, load_profile, profile_names
-from holdfast.profiles.stores import CACHE, QUEUE, nouns_of
+from holdfast.profiles.stores import QUEUE, nouns_of
 from holdfast.profiles.systems import SYSTEMS, System, Words, resolved, systems_in
 from holdfast.report.labels import system_of
 from holdfast.runner.own_steps import prefer_own_steps, registry, shipped_definitions
 from holdfast.runner.step_matchers import parse_matcher, team_types_kept
-from holdfast.runner.wording.released import ReleasedWordings
 from holdfast.runner.wording.translator import Translator
 from holdfast.scenario import incident
 from holdfast.scenario.injection import disturbances
@@ -191,24 +190,6 @@ def _load(scope: StepScope) -> None:
             exec_file(str(file), dict(step_globals))
             behave.use_default_step_matcher()
     registry.translator = Translator(shipped_definitions(), scope.chosen_profiles or scope.profiles)
-    registry.released = _released_wordings(scope)
-
-
-def _released_wordings(scope: StepScope) -> ReleasedWordings:
-    """Return the wordings that earlier releases accepted in this scope."""
-    plugins: list[Words] = []
-    for system in scope.systems:
-        if not is_example(system):
-            plugins += [resolved(system.words), resolved(system.former_words), _victim_words(resolved(system.victims))]
-    for key in scope.kinds:
-        if not KINDS.package_of(key).startswith("holdfast."):
-            plugins += [KINDS[key].words, _victim_words(KINDS[key].victims)]
-    names = {
-        "<name>": list(_parts(scope)),
-        "<noun>": [noun for noun in scope.nouns if noun != CACHE],  # a cache had fewer faults, which are listed apart
-        "<service>": _proxied_services(scope),
-    }
-    return ReleasedWordings(names, set().union(*_merge_words(*plugins).values()))
 
 
 def _step_files(scope: StepScope) -> dict[Path, list[str]]:
@@ -246,14 +227,10 @@ def _shipped_step_files(pattern: str) -> list[Path]:
     return sorted(relative_paths, key=lambda file: relative_paths[file])
 
 
-# `holdfast upgrade` points the shared steps of an old checkout at these modules. Those steps must stay shared.
-_FORMERLY_IN_THE_LIBRARY = ("common.binding.counter_checks", "common.binding.log_checks", "common.binding.rejections")
-
-
 def _needs_other_example(file: Path, scope: StepScope) -> bool:
     """Return whether a step file imports from the examples, but from none that is in the scope."""
     modules = re.findall(rf"^(?:from|import) {examples_dir().name}\.([\w.]+)", file.read_text("utf-8"), re.MULTILINE)
-    imported = [module.partition(".")[0] for module in modules if module not in _FORMERLY_IN_THE_LIBRARY]
+    imported = [module.partition(".")[0] for module in modules]
     packages_in_scope = {system.name.replace("-", "_") for system in scope.systems}
     return bool(imported) and packages_in_scope.isdisjoint(imported)
 
@@ -530,14 +507,7 @@ def _general_victims(scope: StepScope, kinds: Iterable[str]) -> list[Victim]:
     victims.extend(generic_victims(_parts(scope), scope.nouns))
     for key in kinds:
         victims.extend(KINDS[key].victims)
-    victims = list(merge_victims(victims))
-
-    # Unless a profile has a queue, a team's own steps may mean something else by that word, so they match first.
-    has_queue = any(QUEUE in (*profile.nouns, *profile.entries) for profile in scope.profiles)
-    if not has_queue:
-        victims = [replace(victim, yields=True) if QUEUE in victim.name.split() else victim for victim in victims]
-
-    return [*victims, *proxy_faults.victims(_proxied_services(scope))]
+    return [*merge_victims(victims), *proxy_faults.victims(_proxied_services(scope))]
 
 
 def _proxied_services(scope: StepScope) -> list[str]:

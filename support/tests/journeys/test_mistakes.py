@@ -59,7 +59,6 @@ WRONG = {
     "When Ann orders 1 ring\n| pieces |\n| 2 |": "the text of the step already sets that value",
     "Then Ann orders 1 ring within 5 seconds": "writes data, so it cannot be retried",
     "When Ann signs in and tries bob": "must be set in the step's text",
-    "When the leading database crashes": "is also a shipped step",
 }
 
 
@@ -117,7 +116,7 @@ def test_a_fault_of_the_first_website_does_not_test_the_journey_of_another(made:
 
 
 def test_a_dry_run_reports_each_invalid_step(made: Path) -> None:
-    profile(made, more=f"{MORE}database crashes: {{get: /x}}")
+    profile(made, more=MORE)
     text, wanted = "Feature: Wrong\n", {}
     for number, (steps, why) in enumerate(WRONG.items()):
         text += f"@disruptive\nScenario: Number {number}\n{steps}\n"

@@ -44,8 +44,8 @@ _SHARED = ("common", "setups")  # folders beside the examples
 _EXAMPLE_WORDS = ("jewelry", "persys", "shops?", "sales?")  # beside their names and the ids of their promises
 
 _OLD_NAMES = "holdfast/commands/upgrade/"  # tables of earlier releases: may name stores and examples
-# The step texts of earlier releases, and the words that people use for any website, such as "the shop".
-_WORDINGS = tuple(f"holdfast/runner/wording/{table}.yaml" for table in ("released", "synonyms", "offers"))
+# The words that people use for any website, such as "the shop".
+_WORDINGS = tuple(f"holdfast/runner/wording/{table}.yaml" for table in ("synonyms", "offers"))
 _FOR_MANAGERS = "holdfast/plugin/postgres.py"
 # File -> why its code may name a store or manager outside that one's folder.
 _MAY_NAME_STORES = {

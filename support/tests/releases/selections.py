@@ -14,7 +14,7 @@ from holdfast.base.catalogue import promise_ids_by_tag
 from holdfast.base.feature_files import read
 from holdfast.base.former_names import released_text_of
 from holdfast.report.labels import bare_name_of, history_id_of, name_of
-from holdfast.runner import earlier_selections, on_request
+from holdfast.runner import on_request
 from holdfast.runner.order import is_scenario_selected
 from holdfast.runner.reading.selection import extend_name_filter, parse_behave_config
 from holdfast.runner.tags import expand_tag_aliases
@@ -40,7 +40,6 @@ class Selector:
             # behave's own method would also change the steps, which the copies share.
             scenario.mark_skipped = partial(setattr, scenario, "should_skip", True)
         shipped = SimpleNamespace(walk_scenarios=lambda: copies, filename=self.features[0].filename)
-        earlier_selections.deselect_newer_faults([shipped], config, lambda _: None)
         if any(on_request.TAG in scenario.effective_tags for scenario in copies):
             on_request.deselect_unrequested([shipped], {}, config)
         return {

@@ -1,7 +1,6 @@
-"""Every tag and scenario name of 92e8eda2 selects the same faults today, and no fewer checks."""
+"""Every tag of 92e8eda2 selects the same faults today, and no fewer checks."""
 
 import json
-import re
 
 import pytest
 
@@ -26,13 +25,12 @@ def checks_of(selected):
     return {(*scenario["faults"][:1], check) for scenario in selected.values() for check in scenario["checks"]}
 
 
-@pytest.mark.parametrize("option", ["--tags", "--name"])
-def test_a_selection_keeps_its_faults_and_checks(recorded, option):
+def test_a_selection_keeps_its_faults_and_checks(recorded):
     selector = Selector(CHECKOUT)
-    assert len(recorded[option]) > 300
-    for value, released in recorded[option].items():
-        today = selector.select(option, value)
+    assert len(recorded["--tags"]) > 300
+    for value, released in recorded["--tags"].items():
+        today = selector.select("--tags", value)
         assert faults_of(today) == faults_of(released), value
-        assert checks_of(today) >= checks_of(released) or value.endswith(re.escape(SPLIT)), value
+        assert checks_of(today) >= checks_of(released), value
         lost = [scenario["name"] for key, scenario in released.items() if key not in today]
         assert [name for name in lost if not name.endswith(SPLIT)] == [], value

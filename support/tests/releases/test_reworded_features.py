@@ -9,19 +9,14 @@ from types import SimpleNamespace
 
 import pytest
 from allure_behave.utils import get_fullname
-from behave.parser import parse_feature
 from behave.runner_util import FeatureLineDatabase
 
 from holdfast.base import former_names
 from holdfast.base.feature_files import read
 from holdfast.profiles.limit_checks import unmatched_limit_errors
-from holdfast.report.labels import bare_name_of, case_id_of, history_id_of, name_of, parameters_of, system_of
-from holdfast.runner import vocabulary
+from holdfast.report.labels import case_id_of, history_id_of, name_of, parameters_of, system_of
 from holdfast.runner.agreed_limits import apply_limits
-from holdfast.runner.feature_targets import ANY_STORE
-from holdfast.runner.order import disruption_level_of
-from holdfast.runner.own_steps import registry
-from holdfast.runner.reading import allure_plan, new_names
+from holdfast.runner.reading import allure_plan
 from holdfast.runner.shared_faults import promises_of_then_steps
 from support.tests.releases.frozen import CHECKOUT, unpack
 from support.tests.releases.selections import Selector
@@ -58,37 +53,10 @@ def allure_identity(scenario):
     return case_id_of(scenario), cells
 
 
-def match_of(step):
-    text = step.name.replace(ANY_STORE, 'the database "orders" that it uses')
-    return registry.find_match(SimpleNamespace(step_type=step.step_type, name=text, filename=str(FAILOVER)))
-
-
-def injected_faults(scenario):
-    matches = [match for match in map(match_of, scenario.all_steps) if hasattr(match.func, "disruptive")]
-    return [(match.func, {argument.name: argument.value for argument in match.arguments}) for match in matches]
-
-
-def faults_selected_by(name):
-    return {key for key, scenario in selector_of(CHECKOUT).select("--name", name).items() if scenario["faults"]}
-
-
 def test_every_scenario_keeps_its_history(old):
     assert len(by_history_id(old)) - len(successors(old)) == WITHOUT_HISTORY.get(old.name, 0)
     for before, now in successors(old):
         assert allure_identity(now) == allure_identity(before), now.name
-
-
-def test_every_released_step_is_defined(old):
-    with vocabulary.all_steps_loaded():
-        for scenario in selector_of(old).scenarios:
-            assert [step.name for step in scenario.all_steps if not match_of(step)] == []
-
-
-def test_every_scenario_injects_the_same_faults_for_the_same_promises(latest):
-    with vocabulary.all_steps_loaded():
-        for before, now in successors(latest):
-            assert injected_faults(now) == injected_faults(before), now.name
-            assert promises_of_then_steps(now) == promises_of_then_steps(before) or now.name == SPLIT, now.name
 
 
 def test_a_released_line_number_selects_the_same_scenario(latest):
@@ -116,39 +84,6 @@ def test_metric_labels_stay_the_same(latest):
 )
 def test_an_outage_keeps_its_key(today, released):
     assert former_names.released_fault("web", today) == former_names.released_fault("web", released) == released
-
-
-def test_the_whole_new_name_selects_its_fault():
-    selector = selector_of(CHECKOUT)
-    released_texts = []
-    for scenario in selector.scenarios:
-        released_texts += [*new_names.released_titles(scenario), *new_names.released_faults(scenario)]
-    for scenario in selector.scenarios:
-        name = bare_name_of(scenario)
-        is_at_risk = system_of(scenario.filename) == "postgres" or name in "\n".join(released_texts)
-        if is_at_risk and disruption_level_of(scenario.effective_tags) and scenario.name not in released_texts:
-            selected = selector.select("--name", re.escape(name))
-            faults = selected.get(history_id_of(scenario), {}).get("faults")
-            assert faults == new_names.released_faults(scenario) or "nightly" in scenario.effective_tags, name
-
-
-@pytest.mark.parametrize(
-    "name", ["primary", "node", "a pod", "replica|DNS", "deployed", "when a", "no such thing|pod", "^(?!.*machine)"]
-)
-def test_a_pattern_gains_no_fault_from_a_new_name(latest, name):
-    before = {key for key, scenario in selector_of(latest).select("--name", name).items() if scenario["faults"]}
-    today = faults_selected_by(name)
-    split_off = {key for key in today if by_history_id(CHECKOUT)[key].name == SPLIT_OFF}
-    assert today - split_off == before - split_off
-    assert bool(split_off) == any(by_history_id(CHECKOUT)[key].name == SPLIT for key in today)
-
-
-def test_several_words_select_by_the_new_wording_unless_the_teams_own_scenario_has_them():
-    name = "primary database is killed"
-    assert faults_selected_by(f"the {name}") == faults_selected_by("the leading database is killed") != set()
-    assert len(faults_selected_by("WB-105: a pod of the website hangs")) == 1
-    own = parse_feature(f"Feature: Ours\n Scenario: Our {name}\n", filename="ours.feature")
-    assert new_names.translate_to_released([name], [own]) == []
 
 
 @pytest.mark.parametrize(
@@ -183,18 +118,3 @@ def limits_of(scenario):
 def test_every_scenario_keeps_its_limits(latest):
     for before, now in successors(latest):
         assert limits_of(now) >= limits_of(before) or now.name == SPLIT, now.name
-
-
-@pytest.mark.parametrize("old", ["15a9604"], indirect=True)
-def test_the_name_of_a_merged_scenario_still_selects_a_fault(old):
-    today = by_history_id(CHECKOUT)
-    for key, scenario in by_history_id(old).items():
-        if key not in today and "disruptive" in scenario.effective_tags:
-            assert faults_selected_by(re.escape(bare_name_of(scenario))), scenario.name
-
-
-def test_a_fault_can_be_excluded_by_either_name():
-    drained = faults_selected_by("when a machine is emptied")
-    assert drained
-    assert drained <= faults_selected_by("^(?!.*zone).*machine")
-    assert drained.isdisjoint(faults_selected_by("^(?!.*node)") | faults_selected_by("^(?!.*machine)"))

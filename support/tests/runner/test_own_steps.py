@@ -44,14 +44,15 @@ def test_a_step_with_a_shipped_wording_wins_in_the_teams_features_and_is_still_d
             behave.when("one database crashes")(of_colleague)
 
 
-def test_a_teams_pattern_keeps_its_steps_when_a_release_adds_a_victim() -> None:
+def test_a_teams_pattern_wins_over_every_shipped_step_in_the_teams_features() -> None:
     with vocabulary.temporary_scope(scope_of(PROFILE)):
         behave.when("{somebody} crashes")(of_team)
         behave.step("one cache server is killed without warning")(of_team)
         assert runs_own("one database crashes")
         assert runs_own("one cache server is killed without warning")
         assert not runs_own("one database crashes", SHIPPED)
-        assert not runs_own("the leading database crashes")
+        assert runs_own("the leading database crashes")
+        assert runs_own("the primary database crashes")
 
 
 TEAM_STEPS = """

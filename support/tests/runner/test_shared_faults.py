@@ -10,15 +10,13 @@ import pytest
 
 from holdfast.base.catalogue import promises
 from holdfast.base.explanation import ALSO
-from holdfast.base.feature_files import features_of, read
-from holdfast.base.former_names import released_name_of, without_row_suffix
+from holdfast.base.feature_files import read
 from holdfast.base.paths import shipped_dir
 from holdfast.report.issues import issues_with_status
 from holdfast.runner import shared_faults
 from holdfast.runner.conclusion import read_run_verdict
-from holdfast.runner.earlier_selections import deselect_newer_faults
 from holdfast.runner.order import is_scenario_selected
-from holdfast.runner.reading.selection import parse_behave_config
+from holdfast.runner.reading.selection import extend_name_filter, parse_behave_config
 from holdfast_lab import prove
 from support.tests.runner.test_own_run import FORMATS
 
@@ -87,7 +85,7 @@ def chosen(*arguments):
     """For each selected scenario its promises, and its steps."""
     feature, config = read(FILE), parse_behave_config(arguments)
     shared_faults.assign_steps_to_promises([feature])
-    deselect_newer_faults([feature], config, print)
+    extend_name_filter(config, [feature])
     found = [scenario for scenario in feature.walk_scenarios() if is_scenario_selected(scenario, config)]
     return [
         ([tag for tag in scenario.tags if tag in promises()], [f"{s.keyword} {s.name}" for s in scenario.steps])
@@ -97,7 +95,7 @@ def chosen(*arguments):
 
 @pytest.mark.parametrize(
     "selection",
-    ["--tags=@PG-102", "--tags=@PG-105", "--tags=not @PG-102", "--name=leading database crashes", "--name=crashes"],
+    ["--tags=@PG-102", "--tags=@PG-105", "--tags=not @PG-102", "--name=primary database crashes", "--name=crashes"],
 )
 def test_a_selection_takes_whole_scenarios(selection):
     whole, selected = chosen(), chosen(selection)
@@ -121,21 +119,11 @@ def test_an_excluded_promise_takes_its_scenarios_with_it():
 @pytest.mark.parametrize(
     ("name", "ids"),
     [
-        ("Nothing confirmed is lost when the leading database is killed", [["PG-102", "PG-104"]]),
-        ("^Only one database leads when a leader that hung goes on$", [["PG-103", "PG-104", "PG-105"]]),
-        ("soon after the leading database crashes", [["PG-102", "PG-104"]]),
-        ("leading database crashes", [["PG-102", "PG-104"]]),
+        ("PG-107: the first replica of the database hangs for up to 40 seconds", [["PG-107"]]),
+        ("leading database", []),
         ("primary database is killed", [["PG-102", "PG-104"]]),
         ("later all its servers restart", [["PG-104"]]),
     ],
 )
-def test_a_former_and_a_current_name_select_the_whole_scenario(name, ids):
+def test_a_name_selects_the_whole_scenario(name, ids):
     assert [found for found, _ in chosen("--name", name)] == ids
-
-
-def test_every_earlier_name_leads_to_a_scenario_of_its_promise():
-    scenarios = [scenario for _, feature in features_of() for scenario in feature.walk_scenarios()]
-    tags = {without_row_suffix(released_name_of(scenario)): scenario.effective_tags for scenario in scenarios}
-    pairs = [(promise.id, new) for promise in promises().values() for new in promise.formerly.values()]
-    assert pairs
-    assert [pair for pair in pairs if pair[0] not in tags.get(pair[1], ())] == []

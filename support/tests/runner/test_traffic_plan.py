@@ -19,7 +19,7 @@ from holdfast.profiles import Profile
 from holdfast.profiles.website import Web
 from holdfast.runner import planned_steps, vocabulary
 from holdfast.runner.own_steps import registry
-from holdfast.runner.traffic_plan import STEPS, find_missing_steps, plan_of
+from holdfast.runner.traffic_plan import STEPS, mistakes_in, plan_of
 from holdfast.scenario.incident import WorkloadIncident, incident_of
 from holdfast.scenario.traffic import Traffic, streams
 from support.tests.controls.customers import FAULT, SALES, attempts, ended, failover
@@ -107,7 +107,7 @@ def test_the_table_names_only_step_functions_that_exist() -> None:
 def test_the_last_step_judges_the_traffic_that_it_names(steps: list[str], added: list[str], judged: list[str]) -> None:
     scenario = scenario_of(*steps)
     plan = plan_of(scenario, PROFILE)
-    assert list(find_missing_steps(scenario, PROFILE)) == []
+    assert list(mistakes_in(plan_of(scenario, PROFILE))) == []
     assert plan.is_usable
     assert (plan.added_streams, plan.streams_of(plan.steps[-1])) == (added, judged)
 
@@ -125,7 +125,7 @@ def test_the_last_step_judges_the_traffic_that_it_names(steps: list[str], added:
     ],
 )
 def test_a_step_with_nothing_to_judge_is_rejected(steps: list[str], remedy: str) -> None:
-    (error,) = find_missing_steps(scenario_of(*steps), PROFILE)
+    (error,) = mistakes_in(plan_of(scenario_of(*steps), PROFILE))
     assert remedy in error
 
 
@@ -133,11 +133,11 @@ def test_a_step_with_nothing_to_judge_is_rejected(steps: list[str], remedy: str)
     ("steps", "starts"),
     [
         ([CRASH, BACK], True),
-        (["When the leading database crashes", BACK], False),
+        (["When the leading database crashes", BACK], True),
         (["Given our own tool runs", CRASH, BACK], False),
     ],
 )
-def test_page_traffic_stands_in_for_a_given_only_in_new_wordings(steps: list[str], starts: bool) -> None:
+def test_page_traffic_stands_in_for_a_given_unless_a_teams_step_may_start_it(steps: list[str], starts: bool) -> None:
     scenario, world = scenario_of(*steps), world_of(FakeApi(), PROFILE, "")
     with mock.patch.object(world.installation, "customers") as start, mock.patch.object(planned_steps, "start_traffic"):
         planned_steps.run_step(world, scenario, scenario.steps[-2], mock.Mock())
@@ -145,11 +145,11 @@ def test_page_traffic_stands_in_for_a_given_only_in_new_wordings(steps: list[str
 
 
 def test_a_step_that_holdfast_does_not_know_may_supply_what_is_missing() -> None:
-    assert list(find_missing_steps(scenario_of("When our own tool runs", NO_ERRORS), PROFILE)) == []
+    assert list(mistakes_in(plan_of(scenario_of("When our own tool runs", NO_ERRORS), PROFILE))) == []
 
 
 def test_one_of_several_databases_must_be_named_and_is_then_meant_by_earlier_steps() -> None:
-    (error,) = find_missing_steps(scenario_of(WRITING, CRASH), TWO_DATABASES)
+    (error,) = mistakes_in(plan_of(scenario_of(WRITING, CRASH), TWO_DATABASES))
     assert 'database "orders" or database "stock"' in error
     scenario = scenario_of(WRITING, 'When the leading database "stock" crashes')
     world = world_of(FakeApi(), TWO_DATABASES, "")

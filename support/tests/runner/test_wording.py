@@ -367,8 +367,8 @@ def test_the_primary_is_not_guessed_among_several_stores() -> None:
         assert meanings("When the Redis master crashes") == ["the leading cache server crashes"]
     with steps_for(postgres={"orders": DATABASE, "db": DATABASE | {"statefulset": "other"}}):
         text = "Feature: A\nScenario: B\nGiven users browse\nWhen the primary crashes\nAnd the leading database crashes"
-        (error,) = find_inapplicable_steps(parse_feature(text, filename="/shop/my.feature").scenarios, registry)
-        assert 'When the primary database "orders" crashes' in error
+        errors = find_inapplicable_steps(parse_feature(text, filename="/shop/my.feature").scenarios, registry)
+        assert ['When the primary database "orders" crashes' in error for error in errors] == [True, True]
         assert len(meanings("When the Postgres primary crashes")) == 2
         assert meanings("When the db primary crashes") == ['the leading database "db" crashes']
 
@@ -409,17 +409,16 @@ def test_the_names_in_a_profile_are_not_synonyms() -> None:
             assert meanings(f"When a pod of the {name} is deleted") == [f"an instance of the {name} is shut down"]
 
 
-def test_a_teams_step_wins_over_every_new_wording_and_over_no_released_one() -> None:
-    new = ["When the primary crashes", "When a new version is deployed", "When an instance of the website crashes"]
-    released = ["When the leading database crashes", "When an instance of the checkout is shut down"]
+def test_a_teams_step_wins_over_every_wording() -> None:
+    lines = ["When the primary crashes", "When a new version is deployed", "When the leading database crashes"]
     with steps_for():
         behave.step("{anything}")(of_team)
-        assert [line for line in new + released if registry.find_match(step(line)).func is of_team] == new
+        assert [line for line in lines if registry.find_match(step(line)).func is of_team] == lines
         shipped = step("When the primary database crashes", str(shipped_dir() / "features/postgres/a.feature"))
         assert registry.find_match(shipped).func is not of_team
 
 
-def test_a_journey_action_wins_over_a_new_wording() -> None:
+def test_a_journey_action_wins_over_a_shipped_step() -> None:
     actions = {"recovers": {"get": "/"}, "is healthy again": {"get": "/"}}
     with steps_for(web={"market": PROFILE["web"]["market"] | {"actions": actions}}):
         for action in actions:

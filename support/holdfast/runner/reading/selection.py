@@ -16,12 +16,10 @@ from behave.tag_expression.parser import TagExpressionError
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.feature_files import UnreadableFeature, features_of, read_cached, read_unicode_text
 from holdfast.base.feature_settings import use_language
-from holdfast.base.former_names import released_name_of
 from holdfast.base.paths import workspace_dir
 from holdfast.base.releases import moved_feature_hint
 from holdfast.runner import workspace
-from holdfast.runner.earlier_selections import name_matches, patterns_for_former_names
-from holdfast.runner.reading import allure_plan, behave_settings, mistakes, new_names, tag_syntax, unrequested_faults
+from holdfast.runner.reading import allure_plan, behave_settings, mistakes, names, tag_syntax, unrequested_faults
 from holdfast.runner.tags import expand_tag_aliases, tag_names_in_expressions, tags_in, validate_tags
 
 
@@ -35,9 +33,7 @@ def prepare_behave_arguments(arguments: Sequence[str]) -> list[str]:
     prepared = [*workspace.missing_options(config), *prepared]
     if unrequested_faults.FROM_HOLDFAST not in config.userdata:
         prepared = ["-D", unrequested_faults.FROM_HOLDFAST, *prepared]
-    extra_patterns = (
-        _patterns_for_displayed_names(config.name, (feature for _, feature in features_of())) if config.name else []
-    )
+    extra_patterns = names.extra_patterns(config.name, (feature for _, feature in features_of())) if config.name else []
     return [*prepared, *(f"--name={pattern}" for pattern in extra_patterns if pattern not in config.name)]
 
 
@@ -51,7 +47,6 @@ def parse_behave_config(arguments: Sequence[str]) -> Any:
             behave_settings.require_valid()
             config = expand_tag_aliases(Configuration([*arguments]))
             use_language(config.lang)
-            extend_name_filter(config, ())
             return config
     except TagExpressionError as error:
         raise tag_syntax.invalid_expression_error(error) from error
@@ -114,19 +109,9 @@ def _features_at(config: Any) -> list[tuple[Path, Any]]:
 
 
 def extend_name_filter(config: Any, features: Iterable[Any]) -> None:
-    """Make --name also match the names shown in the report, such as "Rows (2)", and names from earlier releases."""
-    if not config.name:
-        return
-    features = list(features)
-    # earlier_selections.py reads these two: the --name values, and all that they select, in the released wording.
-    config.released_names = [*config.name, *new_names.translate_to_released(config.name, features)]
-    config.released_patterns = [
-        *config.released_names,
-        *_patterns_for_displayed_names(config.name, features),
-        *patterns_for_former_names(config.name),
-    ]
-    current_patterns = new_names.translate_to_current(config.released_patterns)
-    config.name_re = config.build_name_re([*config.released_patterns, *current_patterns])
+    """Make --name also match the names shown in the report, such as "Rows (2)", and the steps of faults."""
+    if config.name:
+        config.name_re = config.build_name_re([*config.name, *names.extra_patterns(config.name, features)])
 
 
 def locations(config: Any, write: Callable[[str], object]) -> list[Any]:
@@ -205,25 +190,3 @@ def _escape_if_invalid(name: str) -> str:
     except re.error:
         return re.escape(name)
     return name
-
-
-def _patterns_for_displayed_names(names: Sequence[str], features: Iterable[Any]) -> list[str]:
-    """Return extra --name patterns for the scenarios that the report or `profile check` shows under these names.
-
-    The text of a fault's step is matched only if the names select nothing else, so that a selection that already works
-    never gains more faults. Both the names and the patterns are in the released wording.
-    """
-    scenarios: list[Any] = []
-    for feature in features:
-        scenarios += feature.walk_scenarios()
-    matching = []
-    for name in names:
-        matching += [scenario for scenario in scenarios if new_names.was_displayed_as(name, scenario)]
-    if not (matching or patterns_for_former_names(names)):
-        for name in names:
-            matching += [scenario for scenario in scenarios if name_matches(name, new_names.released_faults(scenario))]
-    patterns = []
-    for scenario in matching:
-        if not any(re.search(name, released_name_of(scenario)) for name in names):
-            patterns.append(new_names.released_name_pattern(scenario))
-    return list(dict.fromkeys(patterns))

@@ -34,7 +34,7 @@ from holdfast.runner.dry_runs import DryRuns
 from holdfast.runner.feature_targets import FeatureTarget, substitute_store
 from holdfast.runner.grammar import is_disruptive
 from holdfast.runner.installations import installation_for
-from holdfast.runner.own_steps import is_defined_without_new_wordings, registry
+from holdfast.runner.own_steps import registry
 from holdfast.runner.reading.spelling import spelling_variants
 from holdfast.runner.tags import promise_ids
 from holdfast.scenario.injection.hits import NODE_TARGETS, Hit, Whom
@@ -217,14 +217,13 @@ def _has_undeclared_step(
 def _find_step_match(kind: str, step_text: str, file: str) -> Any:
     """Return behave's match for a step, or None if neither holdfast nor an example system defines it.
 
-    It is also None for a new wording that a team's own step would take in a run.
+    It is also None if a team's own step may take the line in a run.
     """
     steps = [
         SimpleNamespace(step_type=kind, name=spelling, filename=file)
         for spelling in (step_text, *spelling_variants(step_text))
     ]
-    is_new = is_user_feature(file) and not any(is_defined_without_new_wordings(step, registry) for step in steps)
-    if is_new and any(team_may_define(step.name, file) for step in steps):
+    if is_user_feature(file) and any(team_may_define(step.name, file) for step in steps):
         return None
     return next(filter(None, map(registry.find_match, steps)), None)
 
