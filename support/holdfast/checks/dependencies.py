@@ -181,8 +181,7 @@ def _describe_remaining_failures(incident: Incident, dependency: Dependency, lim
 
 def _await_store_recovery(incident: Incident, dependency: Dependency) -> Moment:
     """Return when the store took writes again, on the clock of the website's traffic. Raise Broken if it never did."""
-    writer = replace(dependency.writer)  # a copy, so that these settings apply only to this wait
-    writer.specification = replace(writer.specification, min_successes=_WRITES_TO_PROVE_RECOVERY, max_rate=0.0)
+    writer = dependency.writer.copy_with(min_successes=_WRITES_TO_PROVE_RECOVERY, max_rate=0.0)
     clock_offset = writer.run.to_suite_time(0.0) - incident.traffic.run.to_suite_time(0.0)
     by_provider = incident if isinstance(incident, ProviderFailover) else None
     writer.settle(

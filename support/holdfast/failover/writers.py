@@ -12,12 +12,15 @@ from holdfast.observer.plan import MAX_PROBE_RUN_S, ProbePlan, ProbeSpec, Spec
 from holdfast.profiles.endpoints import WriteEndpoint
 from holdfast.report.caveats import attach_caveat
 from holdfast.scenario.traffic import Writers
+from holdfast.scenario.traffic.spec import WritersSpec
 
 PEER_PROBE_PATTERN = r"way-\d+"  # matches the names of all probes but the leading one
 
 
 class EndpointWriters(Writers):
     """A writer for each endpoint. The verdict is about the slowest to recover, and all their writes are read back."""
+
+    __slots__ = ()
 
     @classmethod
     def start(
@@ -53,8 +56,8 @@ class EndpointWriters(Writers):
         proxied = [name for name, endpoint in endpoints.items() if _has_proxy(store, endpoint)]
         run = store.system.observer.start(plan)
         groups = titles if peers else {}
-        # Keywords rather than a whole `specification`, which would discard the defaults of a plugin's subclass.
-        return cls(run, ledger, leading, members=store, beside=peers, titles=titles, groups=groups, proxied=proxied)
+        spec = WritersSpec(peer_probes=peers, titles=titles, groups=groups, proxied_probes=proxied)
+        return cls(run, ledger, leading, members=store, specification=spec)
 
     @property
     def writers(self) -> Sequence[str]:

@@ -15,7 +15,7 @@ from holdfast.failover import isolated_member
 from holdfast.kube import ApiError
 from holdfast.scenario.traffic import DIRECT, MINORITY
 from holdfast_examples.jewelry_shop.binding.customers import SALES
-from support.tests.controls.customers import IN_EFFECT, attempts, failover
+from support.tests.controls.customers import IN_EFFECT, attempts, failover, finished, specified
 from support.tests.controls.table_disturbances import BESIDE, cut_off, drain, waited
 from support.tests.controls.world import ControlWorld
 from support.tests.explained import raises_explained
@@ -101,7 +101,7 @@ def test_a_writer_that_raises_does_not_show_that_the_member_has_stopped() -> Non
 
 def test_writes_that_still_hang_after_the_limit_are_waited_for() -> None:
     incident = cut_off(6.0)
-    whole, looks = incident.traffic.others[0].journal, list[int]()
+    whole, looks = incident.traffic.running_probes.extra_runs[0].journal, list[int]()
 
     def so_far(probe: str) -> Any:
         looks.append(1)
@@ -169,7 +169,7 @@ def test_a_page_that_never_needed_the_store_is_skipped_not_green() -> None:
     assert answered(incident) == ["No request needed the database while it was unreachable, so no timeout was tested."]
     with pytest.raises(Skipped, match="no request needed orders:5432"):
         answered(incident, address="orders:5432")
-    incident.traffic = PageTraffic(incident.traffic.run, "", SALES, incident.traffic.run.journal, patience=20)
+    incident.traffic = specified(finished(PageTraffic(incident.traffic.run, "", SALES)), response_timeout_s=20)
     with pytest.raises(Skipped, match="does not need the database: name a `journey`"):
         answered(incident)
     assert answered(incident, "name service")

@@ -381,7 +381,7 @@ def test_the_step_of_a_drain_returns_when_the_node_is_empty_or_held_up(
     cloud.move("two", "notes-1")
     cloud.eviction_errors = {"notes-1": BUDGET} if refused else {}
     watch(world := drainable(scenario))
-    world.traffic.thin_out, world.traffic.run.to_suite_time = lambda: None, lambda _: drain.SYSTEM_CLOCK.now() - 1
+    world.traffic.lower_rate, world.traffic.run.to_suite_time = lambda: None, lambda _: drain.SYSTEM_CLOCK.now() - 1
     try:
         assert maintenance.drain_website_node(world).causes == [
             "no PodDisruptionBudget selects the server, and all 2 pods of the server were on two"

@@ -23,7 +23,7 @@ from holdfast.faults.releases import RolloutFault
 from holdfast.stores.postgres import tables
 from holdfast_examples.common.binding import overrides
 from support.tests.controls.control import fake
-from support.tests.controls.customers import FAULT, attempts, customers
+from support.tests.controls.customers import FAULT, attempts, customers, specified
 from support.tests.explained import raises_explained
 
 MEGABYTE = 2**20
@@ -58,7 +58,7 @@ def test_no_group_of_customers_hides_another() -> None:
     """Ten customers of one group are turned away, and nobody of the other."""
     all_attempts = [*attempts("old-open"), *attempts("new-open", 1.0)]
     traffic: Any = customers(all_attempts)
-    traffic.groups = {"old-open": "old", "new-open": "new"}
+    specified(traffic, groups={"old-open": "old", "new-open": "new"})
     statistics = statistics_of(traffic, all_attempts, FAULT, 150, ())
     told = mismatch(served.has_error_rate_at_most(0.1), statistics)
     assert "new customers: 10 of 900 requests failed" in told

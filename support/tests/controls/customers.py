@@ -65,8 +65,22 @@ def customers(
     found: Sequence[Attempt], *, store: Any = None, instances: Sequence[str] = (), beside: Sequence[Attempt] = ()
 ) -> Traffic:
     """Return finished traffic with the attempts `found`. `beside` holds the attempts of a second observer run."""
-    run, others = ended(found), [ended(beside)] if beside else []
-    return Customers(run, "ledger", SALES, run.journal, others, list(instances), store=store)
+    traffic = finished(Customers(ended(found), "ledger", SALES, store=store))
+    traffic.running_probes.extra_runs = [ended(beside)] if beside else []
+    traffic.running_probes.addressed_pods = list(instances)
+    return traffic
+
+
+def finished(traffic: Any) -> Any:
+    """Return the traffic, stopped at what its run's journal holds."""
+    traffic.running_probes.final_journal = traffic.run.journal
+    return traffic
+
+
+def specified(traffic: Any, **changes: Any) -> Any:
+    """Return the traffic, with these changes to its specification."""
+    traffic.specification = replace(traffic.specification, **changes)
+    return traffic
 
 
 def happened(incident: Kind, instances: Sequence[Pod] = (), injection: Injection = INJECTION) -> Kind:

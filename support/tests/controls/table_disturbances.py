@@ -23,7 +23,7 @@ from holdfast.verdicts.attempts import Attempt
 from holdfast_examples.jewelry_shop.binding.customers import SALES
 from support.tests.checks.test_views import POD
 from support.tests.controls.control import THING, Control, looked_at, thing
-from support.tests.controls.customers import IN_EFFECT, NO_WORLD, attempts, customers, failover, happened
+from support.tests.controls.customers import IN_EFFECT, NO_WORLD, attempts, customers, failover, happened, specified
 from support.tests.fakes.jobs_fake import BUDGET
 
 BESIDE = MemberWriter(MINORITY, POD.name, ["no synchronous replica"])
@@ -60,7 +60,7 @@ def waited(seconds: float, found: Sequence[Attempt] = (), patience: float = 20.0
     """Return an incident in which each failed request took `seconds` to fail."""
     asked = found or attempts(SALES, 5.0, IN_EFFECT)
     traffic = customers([attempt if attempt.ok else replace(attempt, end=attempt.start + seconds) for attempt in asked])
-    traffic.patience = patience
+    specified(traffic, response_timeout_s=patience)
     return happened(Incident(NO_WORLD, traffic, None))
 
 

@@ -12,7 +12,7 @@ from holdfast.failover.external.store import Identity
 from holdfast.scenario.traffic import DIRECT, Writers
 from holdfast.verdicts.ledger import StoredRow
 from support.tests.controls.control import Control, fake, looked_at, thing
-from support.tests.controls.customers import FAULT, NO_WORLD, attempts, ended, happened
+from support.tests.controls.customers import FAULT, NO_WORLD, attempts, ended, finished, happened
 
 _LASTS_S = 160.0
 _WRITES = len(attempts(DIRECT, lasts=_LASTS_S))
@@ -25,7 +25,7 @@ def _failed_over(away: float) -> ProviderFailover:
     store: Any = fake(entry=fake(noun="cache"), identity=lambda: Identity("new", primary=True))
     effect = fake(before=Identity("old", primary=True), unchanged=FAULT + 40, changed=0.0, by_silence=False)
     asked: Any = fake(host="cache.test", back_within=30.0, effect=effect)
-    return happened(ProviderFailover(NO_WORLD, Writers(run, "ledger", DIRECT, run.journal), None, store, asked))
+    return happened(ProviderFailover(NO_WORLD, finished(Writers(run, "ledger", DIRECT)), None, store, asked))
 
 
 def _has(numbers: Iterable[int]) -> list[ReadPlace]:

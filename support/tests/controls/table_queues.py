@@ -19,7 +19,7 @@ from holdfast.verdicts.ledger import StoredRow
 from holdfast.verdicts.order import InOrder
 from holdfast_examples.jewelry_shop.binding.customers import SALES
 from support.tests.controls.control import Control, fake, looked_at, thing
-from support.tests.controls.customers import FAULT, attempts, failover
+from support.tests.controls.customers import FAULT, attempts, failover, specified
 from support.tests.controls.table_disturbances import BESIDE, cut_off
 
 READER = "reader"
@@ -47,7 +47,8 @@ def polls(writes: Sequence[Attempt], silent: float = 0.0, since: float = FAULT) 
 def read_by(writes: Sequence[Attempt], reads: Sequence[Attempt]) -> PostgresFailover:
     """An incident under these writes and this consumer."""
     made = failover(writes, beside=reads)
-    made.traffic.leading, made.traffic.consumers = DIRECT, [READER]
+    made.traffic.leading = DIRECT
+    specified(made.traffic, consumers=[READER])
     return made
 
 

@@ -27,7 +27,6 @@ from holdfast.stores.postgres.kind import PostgresStore
 from holdfast.stores.redis.kind import RedisStore
 from holdfast.stores.redis.view import agrees_on_one_master
 from holdfast.verdicts.checkers import EXACTLY_ONCE
-from holdfast.verdicts.verdict import MIN_SUCCESSES
 from holdfast_examples.bud_stack.tests.fake_platform import FakePlatform
 from holdfast_examples.jewelry_shop.binding.installation import JewelryShop
 from holdfast_examples.jewelry_shop.binding.settings import JewelryShopSettings
@@ -100,7 +99,7 @@ class ControlWorld:
         self.installation.cache.healthy_matcher.return_value = agrees_on_one_master(replica_count=2, sentinel_count=3)
         self.suite: Any = MagicMock(name="suite", limits=Limits(at_rest=_SHORT_S), profile=self.installation.profile)
         self.traffic: Any = MagicMock(name="traffic")
-        self.incident = cast(Any, MagicMock(name="incident", traffic=MagicMock(needed_writes=MIN_SUCCESSES)))
+        self.incident = cast(Any, MagicMock(name="incident"))
         self.incident.traffic.specification = TrafficSpec()
         self.incident.__class__, self.incident.system = PostgresFailover, self.installation
         self.incident.store, self.incident.world = self.installation.database, self

@@ -59,7 +59,7 @@ def test_what_fails_only_at_the_balancer_breaks_the_promise_and_is_named(lab, ba
 
     assert journal.planned_rates == {traffic.leading: 10, OUTSIDE: 10}, "together they keep most_per_second"
     assert {attempt.probe for attempt in traffic.failures()} == {OUTSIDE}
-    assert (traffic.beside, len(set(traffic.titles.values()))) == ([OUTSIDE], 2)
+    assert (traffic.specification.peer_probes, len(set(traffic.specification.titles.values()))) == ([OUTSIDE], 2)
     statistics = served.statistics_of(traffic, served._attempts_of_all_groups(traffic, journal), since, 2, ())
     (complaint,) = served.has_error_rate_at_most(1).complaints(statistics)
     assert complaint.startswith("outside customers:")
@@ -111,7 +111,7 @@ def test_the_host_sends_nothing_unless_configured_and_outside_the_cluster(lab, b
     monkeypatch.setattr(outside, "HostAgent", None)
     monkeypatch.setattr(outside, "attach_caveat", (caveats := []).append)
     scenario = lab.scenario() if why == "no key" else asking(lab, balancer)
-    assert not scenario.start_default_traffic("looking at pages").beside
+    assert not scenario.start_default_traffic("looking at pages").specification.peer_probes
     assert ["--in-cluster" in caveat for caveat in caveats] == [True] * (why != "no key")
 
 

@@ -76,7 +76,7 @@ def test_after_a_restart_the_clean_up_says_what_is_left(lab: Lab) -> None:
     scenario = ended_unread(lab)
     written, traffic = len(lab.shop.orders), scenario.world.traffic
     with real_agent(lab.folder) as lab.cluster._port:
-        traffic.journal = traffic.run.read()
+        traffic.running_probes.final_journal = traffic.run.read()
         with raises_explained(Unknown, headline="records cannot be read back"):
             scenario.ledger()
         (error,) = scenario.run_clean_ups()

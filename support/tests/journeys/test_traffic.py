@@ -368,7 +368,7 @@ def test_the_journey_of_the_profile_also_goes_through_each_ingress(lab: Lab) -> 
     scenario = lab.scenario(API, journey={"first": "signs in", "again": "orders 1 ring"})
     traffic = scenario.start_default_traffic("writing")
     traffic.probe_ingress_nodes({"one": f"127.0.0.1:{lab.shop.port}"})
-    traffic.others[0].wait_confirmed(1, "through-one", 30)
+    traffic.running_probes.extra_runs[0].wait_confirmed(1, "through-one", 30)
     verdict = scenario.ledger()
     assert (wrong(verdict), verdict.confirmed) == ({}, len({order["reference"] for order in lab.shop.orders}) - 1)
     assert (scenario.run_clean_ups(), lab.shop.orders) == ([], [])

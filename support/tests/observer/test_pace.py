@@ -27,6 +27,7 @@ from holdfast.scenario.traffic import traffic_guard
 from holdfast.verdicts.attempts import Attempt
 from support.tests.checks.web.test_any_website import PROFILE, world_of
 from support.tests.checks.web.test_release_watched import Watched
+from support.tests.controls.customers import specified
 from support.tests.explained import raises_explained
 from support.tests.fakes.certificates import running_http_server
 from support.tests.journeys.closed_loop import closed_loop
@@ -156,7 +157,8 @@ def limited(tmp_path, monkeypatch):
 
 def look(world, needed):
     looking = world.installation.customers("looking at pages")
-    traffic_guard.start_traffic(world, replace(looking, needed=needed, needed_in_release=needed, needed_in_effect=5))
+    specified(looking, min_successes=needed, min_requests_in_release=needed, min_requests_in_effect=5)
+    traffic_guard.start_traffic(world, looking)
     return world.traffic
 
 

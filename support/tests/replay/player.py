@@ -30,6 +30,7 @@ from holdfast.scenario.world import World
 from holdfast.stores.redis.writer import CacheWriters
 from holdfast.verdicts.downtime import Moment
 from holdfast.verdicts.recovery_budget import NOT_DERIVED
+from support.tests.controls.customers import specified
 
 RECORDINGS = Path(__file__).with_name("recordings")
 
@@ -117,11 +118,13 @@ class Replay:
         monkeypatch.setattr(type(SYSTEM_CLOCK), "sleep", lambda _, seconds: agent.sleep(seconds))
 
         run = ProbeRun(name, agent, 30.0)
-        self.traffic = _TRAFFIC_CLASSES[scenario["class"]](run, "ledger", **scenario["arguments"])
+        specification = dict(scenario["arguments"])
+        self.traffic = _TRAFFIC_CLASSES[scenario["class"]](run, "ledger", specification.pop("leading"))
+        specified(self.traffic, **specification)
         self.traffic.warm_up(Limits().warm_up)
         self.warm_up_ended = agent.time
-        self.traffic.thicken()
-        self.traffic.faulted = True
+        self.traffic.raise_rate_for_fault()
+        self.traffic.fault_watch.fault_began = True
         agent.skip_to(scenario["injected_at"])
         run.read()
         self.incident = self._make_incident()
@@ -151,15 +154,16 @@ class Replay:
         verdict = self.incident.judge(limit, since).verdict
         judged_at = self.agent.time
         measured = self.incident.measure(self.traffic.leading, since)
+        watch = self.traffic.fault_watch
         return {
             "verdict": verdict.kind,
             "bounds": [_rounded(measured.bounds.lower), _rounded(measured.bounds.upper)],
             "successes": [measured.evidence.confirmed_before, measured.evidence.confirmed_after],
-            "measured": [_rounded(self.traffic.run.journal.warm_up_ended_at), _rounded(self.traffic.settled_until)],
+            "measured": [_rounded(self.traffic.run.journal.warm_up_ended_at), _rounded(watch.settled_until)],
             "warm_up_ended": _rounded(self.warm_up_ended),
             "judged_at": _rounded(judged_at),
-            "gave_up": self.traffic.given_up is not None,
-            "stopped": self.traffic.journal is not None,
+            "gave_up": watch.given_up is not None,
+            "stopped": self.traffic.running_probes.stopped,
             "rate_requests": self.agent.rate_requests,
         }
 

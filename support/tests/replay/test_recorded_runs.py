@@ -19,7 +19,7 @@ def test_the_downtime_is_watched_and_judged_as_recorded(name, limit, monkeypatch
 
 def test_a_watch_that_may_give_up_early_ends_during_a_long_outage(monkeypatch):
     run = RUNS["redis-killed"]
-    arguments = {**run["scenario"]["arguments"], "gives_up": True}
+    arguments = {**run["scenario"]["arguments"], "gives_up_early": True}
     result = Replay("redis-killed", {**run["scenario"], "arguments": arguments}, monkeypatch).judge_downtime(5.0)
     assert result["gave_up"]
     assert result == run["downtime_if_giving_up_early"][5.0]

@@ -103,7 +103,8 @@ def failures(folder: Path, is_failing: Any, *, struck: bool = True) -> list[Faul
         )
     world = World(MagicMock(), "wb104")
     world.suite.cluster.mutations, world.suite.settings.keep = [], "none"
-    world.traffic = Traffic(MagicMock(), "ledger", "look", journal)
+    world.traffic = Traffic(MagicMock(), "ledger", "look")
+    world.traffic.running_probes.final_journal = journal
     world.things.put(Injector(world, MagicMock(), MagicMock(), {}, {}, has_injected=struck))
     attached: list[dict[str, str]] = []
 

@@ -33,7 +33,9 @@ from support.tests.controls.customers import (
     customers,
     ended,
     failover,
+    finished,
     happened,
+    specified,
 )
 from support.tests.explained import raises_explained
 
@@ -69,7 +71,7 @@ def test_sales_and_new_connections_must_be_served_in_time(
 @pytest.mark.parametrize(("away", "verdict"), [(20.0, "kept"), (44.0, "broken")])
 def test_a_database_without_customers_is_judged_by_holdfasts_writers(away: float, verdict: str) -> None:
     run = ended(attempts(DIRECT, away))
-    traffic = Traffic(run, "l", DIRECT, run.journal, who="programs", written="writes")
+    traffic = specified(finished(Traffic(run, "l", DIRECT)), clients_noun="programs")
     judged = seen_by(happened(PostgresFailover(NO_WORLD, traffic, POD, DATABASE, SETTINGS))).judge(30)
     assert judged.verdict.kind == verdict
     assert "programs got the error" in "\n".join(judged.causes)
@@ -158,6 +160,6 @@ def test_failed_requests_are_reported_when_only_a_delay_is_expected() -> None:
 
 def test_the_slowest_kind_of_traffic_decides_the_recovery_time() -> None:
     traffic = customers([*attempts(SALES, 1.0), *attempts("pages", 40.0)])
-    traffic.beside, traffic.titles = ["pages"], {"pages": "pages"}
+    specified(traffic, peer_probes=["pages"], titles={"pages": "pages"})
     verdict = seen_by(happened(Incident(NO_WORLD, traffic, None))).judge(30).verdict
     assert (verdict.kind, verdict.reason) == ("broken", "pages: down for 39.85 to 40.15 s (the limit is 30 s)")

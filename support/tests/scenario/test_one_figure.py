@@ -19,7 +19,7 @@ from holdfast.verdicts.gaps import find_success_gaps, longest_success_gap
 from holdfast.verdicts.ledger import LedgerVerdict, format_write_id
 from holdfast.verdicts.verdict import MeasurementFlaw
 from holdfast_examples.jewelry_shop.binding.customers import SALES
-from support.tests.controls.customers import FAULT, INJECTION, NO_WORLD, attempts, customers, happened
+from support.tests.controls.customers import FAULT, INJECTION, NO_WORLD, attempts, customers, happened, specified
 from support.tests.scenario.test_incident import seen_by
 
 CRASH = replace(INJECTION, fault=SimpleNamespace(kind="killed", target="db-0", seconds=0.0))
@@ -48,8 +48,8 @@ def report(monkeypatch):
 
 def crash(sales, **ways):
     traffic = customers([*sales, *(attempt for endpoint_attempts in ways.values() for attempt in endpoint_attempts)])
-    traffic.beside, traffic.titles = list(ways), {SALES: "sales", **{name: f"by {name}" for name in ways}}
-    traffic.journal.marks["before"] = FAULT
+    specified(traffic, peer_probes=list(ways), titles={SALES: "sales", **{name: f"by {name}" for name in ways}})
+    traffic.run.journal.marks["before"] = FAULT
     return seen_by(happened(Incident(NO_WORLD, traffic, None), injection=CRASH))
 
 
@@ -148,7 +148,7 @@ def test_an_invalid_measurement_is_never_shown(report, how):
     sales = attempts(SALES, 44)
     incident = crash({"failed before": failed_early(sales), "too few": sales[200:]}.get(how, sales))
     incident.judge(30)
-    incident.traffic.invalid = how == "found faulty afterwards"
+    incident.traffic.step_results.invalid = how == "found faulty afterwards"
     told = report(incident)
     assert (told.rows, told.timeline.downtimes, told.marks) == ([], [], {"fault": 0})
     assert "43.8" not in f"{told.timeline.caption()} {told.figures}"
@@ -219,7 +219,7 @@ def test_a_loss_without_a_failed_request_is_no_outage(report):
 @pytest.mark.parametrize(("proxied", "covered"), [((), True), ([SALES], True), (["proxy"], False)])
 def test_the_budget_of_a_store_does_not_cover_a_proxy(proxied, covered):
     incident = crash(attempts(SALES, 3), proxy=attempts("proxy", 40))
-    incident.traffic.proxied = proxied
+    specified(incident.traffic, proxied_probes=proxied)
     figures = dict(incident.judge(60).figures)
     assert ("remark" in figures) == covered
     assert ("for the store alone" in figures["recovery budget"]) == bool(proxied)

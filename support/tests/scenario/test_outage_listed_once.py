@@ -10,7 +10,7 @@ from holdfast.report.outages import describe_outage, format_outage_duration
 from holdfast.scenario.judging.outages import longest_gaps, unreported_outages
 from holdfast.scenario.traffic import Traffic
 from holdfast.verdicts.attempts import Attempt
-from support.tests.controls.customers import FAULT, attempts, ended
+from support.tests.controls.customers import FAULT, attempts, ended, finished, specified
 
 FLAPPING = [(30, 32), (33, 35.5), (36, 38), (39, 41), (42, 43)]
 
@@ -26,7 +26,7 @@ def traffic_with(failing: dict[str, list[tuple[float, float]]]) -> Traffic:
     run.journal.marks["before"] = FAULT
     leading, *beside = failing
     names = {probe: probe for probe in failing}
-    return Traffic(run, "", leading, run.journal, beside=beside, titles=names, groups=names)
+    return specified(finished(Traffic(run, "", leading)), peer_probes=beside, titles=names, groups=names)
 
 
 def test_a_release_and_its_rollback_are_two_outages() -> None:
@@ -49,7 +49,7 @@ def test_paths_of_one_endpoint_share_an_outage_and_another_endpoint_has_its_own(
 
 def test_a_judged_gap_keeps_its_figure_and_names_the_outage_around_it() -> None:
     traffic = traffic_with({"looks": FLAPPING})
-    traffic.promised_gap = 3.0
+    traffic.step_results.gap_limit_s = 3.0
     (outage,) = unreported_outages(traffic)
     assert (format_outage_duration(outage), outage.intermittent_s) == ("2.35 to 2.65 s", pytest.approx(12.85))
 
@@ -57,7 +57,7 @@ def test_a_judged_gap_keeps_its_figure_and_names_the_outage_around_it() -> None:
 @pytest.mark.parametrize("limit", [None, 1.0])
 def test_only_one_outage_of_a_probe_is_not_over(limit: float | None) -> None:
     traffic = traffic_with({"looks": [(30, 40), (118, 120)]})
-    traffic.promised_gap = limit
+    traffic.step_results.gap_limit_s = limit
     assert sum(outage.most is None for outage in unreported_outages(traffic)) == 1
 
 

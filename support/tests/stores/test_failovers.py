@@ -17,7 +17,7 @@ from holdfast.scenario.world import Things
 from holdfast.stores.redis.failover import MasterFailover
 from holdfast.stores.redis.writer import CacheWriters
 from support.tests.checks import test_views as views
-from support.tests.controls.customers import FAULT, NO_WORLD, attempts, ended, happened
+from support.tests.controls.customers import FAULT, NO_WORLD, attempts, ended, finished, happened
 from support.tests.explained import raises_explained
 from support.tests.fakes.faults_fakes import node_object
 from support.tests.scenario.test_incident import seen_by
@@ -31,7 +31,7 @@ def lost_master(refused: float, uncopied: float) -> Any:
     run = ended(
         [replace(write, outcome="uncopied") if since <= write.start < since + uncopied else write for write in found]
     )
-    traffic = CacheWriters(run, "l", CACHE, run.journal, who="programs", written="writes")
+    traffic = finished(CacheWriters(run, "l", CACHE))
     incident = seen_by(happened(MasterFailover(NO_WORLD, traffic, views.POD, views.CACHE)))
     incident.world.incident, incident.world.find_incident = incident, lambda _: incident
     incident.world.things = Things()

@@ -14,7 +14,7 @@ from holdfast.report.verdict import PROMISE_PARAMETER
 from holdfast.verdicts import deliveries
 from holdfast.verdicts.checkers import AtLeastOnce
 from holdfast.verdicts.history import History, ObservedAttempts
-from support.tests.controls.customers import FAULT
+from support.tests.controls.customers import FAULT, specified
 from support.tests.controls.table_queues import polls, read_by, sent, stored
 from support.tests.controls.world import ControlWorld
 from support.tests.explained import raises_explained
@@ -73,7 +73,7 @@ def test_readers_that_stop_when_the_lost_member_is_back_break_the_promise(monkey
     world = world_of(SENT[:500], polls(SENT[:500]))
     readers.require_deliveries_resume(world, "queue", 60)
     world.incident.traffic = traffic = read_by(SENT, polls(SENT, 999, since=55.0)).traffic
-    traffic.journal = None
+    traffic.running_probes.final_journal = None
     monkeypatch.setattr(type(world.incident), "end_and_await_rejoin", lambda _: None)
     with raises_explained(Broken, headline="not get messages"):
         readers.require_in_order(world, "queue")
@@ -82,12 +82,13 @@ def test_readers_that_stop_when_the_lost_member_is_back_break_the_promise(monkey
 def test_producers_continue_after_a_broken_promise_while_the_fault_lasts(monkeypatch):
     """The ledger needs what they confirm after its end."""
     incident = world_of(sent(999.0), polls(SENT)).incident
-    incident.ends_early, incident.traffic.goes_on, incident.traffic.journal = True, True, None
+    incident.ends_early, incident.traffic.running_probes.final_journal = True, None
+    specified(incident.traffic, continues_after_verdict=True)
     monkeypatch.setattr(type(incident), "is_ongoing", True)
     monkeypatch.setattr(type(incident), "settle", lambda *_: None)
     with raises_explained(Broken, headline="queue.*not accept messages.*at least 89"):
         failover.require_write_downtime_within(incident, "queue", 30)
-    assert (incident.given_up, incident.traffic.journal) == (True, None)
+    assert (incident.given_up, incident.traffic.running_probes.final_journal) == (True, None)
 
 
 def test_redelivery_of_the_same_message_is_not_progress():
@@ -112,7 +113,7 @@ def test_consumers_that_received_nothing_before_the_fault_are_inconclusive(silen
 
 def test_the_result_is_inconclusive_without_a_consumer():
     world = world_of(SENT, polls(SENT))
-    world.traffic.consumers = ()
+    specified(world.traffic, consumers=())
     with raises_explained(Unknown, headline="a consumer reads the messages from the queue"):
         readers.require_deliveries_resume(world, "queue", 60)
 

@@ -14,6 +14,7 @@ from holdfast.failover.writers import EndpointWriters
 from holdfast.scenario.incident import Incident
 from holdfast.verdicts.attempts import Attempt, AttemptOutcome
 from holdfast.verdicts.ledger import compare_writes
+from support.tests.controls.customers import specified
 from support.tests.marks import marks_tests
 from support.tests.stores import postgres_lab
 from support.tests.stores.lab import ADDRESSES, leadership_problems, wait_until, write
@@ -108,10 +109,13 @@ def test_observation_continues_while_an_endpoint_routes_to_the_former_primary(
     monkeypatch: pytest.MonkeyPatch, other: str, watches: int
 ) -> None:
     answers = iter([attempt("way-2", 20, "uncopied", "old"), attempt("way-2", 21, "fail", "")])
-    traffic = EndpointWriters(
-        NOTHING, "ledger", "copied", beside=["way-2"], names={"10.0.0.1": "old", "10.0.0.2": "new"}
+    traffic = specified(EndpointWriters(NOTHING, "ledger", "copied"), peer_probes=["way-2"])
+    traffic.running_probes.pod_names = {"10.0.0.1": "old", "10.0.0.2": "new"}
+    monkeypatch.setattr(
+        EndpointWriters,
+        "attempts",
+        lambda _, name: [next(answers) if name == "way-2" else attempt(name, 20, "ok", other)],
     )
-    traffic.attempts = lambda name: [next(answers) if name == "way-2" else attempt(name, 20, "ok", other)]
     world: Any = SimpleNamespace(suite=SimpleNamespace(limits=SimpleNamespace(settle=5)))
     watched = []
     monkeypatch.setattr(Incident, "settle", lambda *_: watched.append(1))

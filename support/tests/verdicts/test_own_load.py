@@ -16,6 +16,7 @@ from holdfast.verdicts.downtime import Moment
 from holdfast.verdicts.own_load import find_self_inflicted_failures, latency_at_lowest_rate
 from holdfast.verdicts.verdict import MeasurementFlaw, measure
 from support.tests.controls import customers
+from support.tests.controls.customers import finished
 from support.tests.explained import raises_explained
 from support.tests.observer.simulated import (
     BUSY,
@@ -43,7 +44,7 @@ def rate(journal, start, end):
 def statistics(journal, needed=100):
     run = Run([])
     run.journal = journal
-    traffic = Traffic(run, "", PAGE, journal)
+    traffic = finished(Traffic(run, "", PAGE))
     return with_gaps(statistics_of(traffic, journal.attempts(), FAULT, needed, ()), traffic, FAULT)
 
 

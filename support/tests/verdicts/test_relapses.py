@@ -39,16 +39,17 @@ class Replayed:
 
 def watch(fails, since=BACK, kind=Traffic):
     """What was measured, and the seconds for which the service was watched after its return."""
-    traffic = kind(run := Replayed(fails), "", PAGE, promised=RecoveryPromise(LIMIT, FAULT, since))
+    traffic = kind(run := Replayed(fails), "", PAGE)
+    traffic.fault_watch.promised = RecoveryPromise(LIMIT, FAULT, since)
 
     def until_enough(look, within):
-        while run.now < BACK.latest + WATCH and look() < traffic.needed:
+        while run.now < BACK.latest + WATCH and look() < traffic.specification.min_successes:
             pass
 
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(TrafficWatch, "await_successes", lambda _, *given: until_enough(*given))
         traffic.settle(since.latest if since else FAULT, WATCH)
-    seen = measure(run.journal, PAGE, FAULT, until=traffic.settled_until, since=since)
+    seen = measure(run.journal, PAGE, FAULT, until=traffic.fault_watch.settled_until, since=since)
     return MeasuredEndpoint("pages", seen, seen.judge(LIMIT), [], FAULT, since), run.now - BACK.latest
 
 

@@ -19,6 +19,7 @@ from holdfast.scenario.traffic import Writers
 from holdfast.verdicts.attempts import AttemptOutcome, Journal, latest_streak
 from holdfast.verdicts.downtime import downtime
 from holdfast.verdicts.ledger import compare_writes
+from support.tests.controls.customers import specified
 from support.tests.verdicts.test_downtime import steady
 from support.tests.verdicts.test_ledger import attempts, stored
 
@@ -72,6 +73,6 @@ def test_the_wait_for_a_replica_does_not_count_as_client_latency(
 def test_no_fault_begins_while_writes_keep_failing(last: AttemptOutcome) -> None:
     made = [*attempts(300), *attempts(5, last, 300)]
     run = SimpleNamespace(journal=Journal(), attempts=lambda _: made, wait_confirmed=lambda *_, **__: None)
-    writers = Writers(run, "ledger", made[0].probe, most=0)
+    writers = specified(Writers(run, "ledger", made[0].probe), max_rate=0)
     with pytest.raises(Unknown, match="most_per_second") if last == "fail" else nullcontext():
         writers.warm_up(0.1)

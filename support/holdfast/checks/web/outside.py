@@ -82,6 +82,7 @@ def start_with_outside_traffic(system: Installation, begin: Callable[[float], Tr
         with contextlib.suppress(ObserverError, Unknown):
             traffic.run.stop(0.0)
         raise
+    traffic.running_probes.main_run = traffic.run
     _add_outside_group(traffic, shares_rate_limit=shares_rate_limit)
     return traffic
 

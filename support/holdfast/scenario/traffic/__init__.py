@@ -7,10 +7,8 @@ Start with `Traffic` below. Steps call it, and systems and stores subclass it. I
     traffic.fault_watch      watch.py     how long to wait before and after a fault
     traffic.step_results     results.py   what steps have established, such as lost writes
 
-These names are long so that they do not collide with the fields of a plugin's subclass.
-
 `traffic_guard.py` makes traffic the scenario's own, and rejects a fault while it already fails. `slow_traffic.py`
-adapts waits to low rates, `response_times.py` reports latency, and `compat.py` keeps released names working.
+adapts waits to low rates, and `response_times.py` reports latency.
 """
 
 from __future__ import annotations
@@ -18,14 +16,13 @@ from __future__ import annotations
 import secrets
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from functools import cached_property
 from math import inf
+from typing import Any, Self
 
 from holdfast.base.errors import Unknown
 from holdfast.base.explanation import Explanation
 from holdfast.observer.run import ProbeRun
 from holdfast.scenario.platform.workloads import InstallationView, Workload
-from holdfast.scenario.traffic.compat import ReleasedTraffic
 from holdfast.scenario.traffic.probes import Probes
 from holdfast.scenario.traffic.results import TrafficResults
 from holdfast.scenario.traffic.slow_traffic import describe_slowdown
@@ -46,8 +43,8 @@ THROUGH = "through"  # the prefix of the probes through each ingress node
 _TITLES = {DIRECT: "writes to the primary", MINORITY: "writes on its node", CACHE: "copied cache writes"}
 
 
-@dataclass
-class Traffic(ReleasedTraffic):
+@dataclass(slots=True)
+class Traffic:
     """Running probes, and the ledger that they write to.
 
         Traffic(observer.start(plan), ledger, "orders", specification=TrafficSpec(max_rate=100.0))
@@ -59,24 +56,27 @@ class Traffic(ReleasedTraffic):
     ledger: str  # the name under which the writes are found again; empty if nothing is written
     leading: str  # the probe that verdicts are about
     specification: TrafficSpec = field(default_factory=TrafficSpec, kw_only=True)
-    members: Workload | None = None  # the store, if its confirmations name a member only by address
+    # The store, if its confirmations name a member only by address.
+    members: Workload | None = field(default=None, kw_only=True)
+    running_probes: Probes = field(init=False, repr=False, compare=False)
+    fault_watch: TrafficWatch = field(init=False, repr=False, compare=False)
+    step_results: TrafficResults = field(init=False, repr=False, compare=False)
 
-    # The parts are made on first use, because a subclass may replace `__post_init__` without calling ours.
+    def __post_init__(self) -> None:
+        self.running_probes = Probes(self.run)
+        self.fault_watch = TrafficWatch(self)
+        self.step_results = TrafficResults()
 
-    @cached_property
-    def running_probes(self) -> Probes:
-        """The object that reads and stops the request loops that send this traffic from the observer."""
-        return Probes(self.run)
+    def copy_with(self, **specification: Any) -> Self:
+        """Return a copy that reads the same probes, with these changes to its specification.
 
-    @cached_property
-    def fault_watch(self) -> TrafficWatch:
-        """The object that waits for enough successful requests before and after a fault."""
-        return TrafficWatch(self)
-
-    @cached_property
-    def step_results(self) -> TrafficResults:
-        """What the steps have established about this traffic, such as lost writes."""
-        return TrafficResults()
+        Waiting on the copy does not change the period that this traffic's verdict covers.
+        """
+        copy = replace(self, specification=replace(self.specification, **specification))
+        copy.running_probes = replace(self.running_probes)
+        copy.fault_watch = replace(self.fault_watch, traffic=copy)
+        copy.step_results = replace(self.step_results)
+        return copy
 
     # The course of a scenario, in order.
 
@@ -264,19 +264,15 @@ class Traffic(ReleasedTraffic):
         """Start a probe through each of these ingress nodes, given as name -> address. Raise Unknown if unsupported."""
         raise Unknown(f"this traffic cannot be sent through specific ingress nodes: {', '.join(entrances)}")
 
-    # The names of earlier releases; see compat.py.
-    hurry = raise_rate_for_sample
-    thicken = raise_rate_for_fault
-    thin_out = lower_rate
 
-
-@dataclass
+@dataclass(slots=True)
 class Writers(Traffic):
     """holdfast's own writers to a store."""
 
     specification: WritersSpec = field(default_factory=WritersSpec, kw_only=True)
 
     def __post_init__(self) -> None:
+        super(Writers, self).__post_init__()  # a dataclass with slots cannot use the short form of `super`
         if self.members:
             self.specification = replace(self.specification, target=f'the store "{self.members.name}"')
 
@@ -286,14 +282,14 @@ class Writers(Traffic):
 
         For a store without a primary, direct writes are just "writes".
         """
-        titles = dict(super().all_titles)
+        titles = dict(super(Writers, self).all_titles)
         if self.members and not getattr(self.members.entry, "has_leader", True):
             titles[DIRECT] = "writes"
         return titles
 
     def warm_up(self, within: float) -> None:
         """Wait for enough successful writes in a row. Raise Unknown if they keep failing before the first fault."""
-        super().warm_up(within)
+        super(Writers, self).warm_up(within)
         needed = self.specification.min_successes
         if not self.run.journal.marks and self.fault_watch.poll_warm_up() < needed:
             headline = (

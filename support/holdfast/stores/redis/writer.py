@@ -47,6 +47,8 @@ class CacheWriters(EndpointWriters):
     An accepted SET shows that Redis is available, but it has to survive a failover only once a replica has it.
     """
 
+    __slots__ = ()
+
     def warm_up(self, within: float) -> None:
         """Wait until enough writes have been accepted and replicated. Raise Unknown if memory is nearly full."""
         try:

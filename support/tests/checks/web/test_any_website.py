@@ -145,10 +145,14 @@ class Run:
         return self.marks.setdefault(name, 1.0)
 
 
+class PatchableTraffic(Traffic):
+    """Has no slots, so that a test can replace the methods of one instance."""
+
+
 def watch(world: World) -> None:
     """Customers who have been there for long."""
     run: Any = Run()
-    traffic: Any = Traffic(run, "", "looks")
+    traffic: Any = PatchableTraffic(run, "", "looks")
     traffic.warm_up = lambda _: None
     world.traffic = traffic
 

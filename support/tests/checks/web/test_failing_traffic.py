@@ -30,6 +30,7 @@ from holdfast.scenario.traffic.traffic_guard import TrafficFails
 from support.tests.checks.web.test_any_website import PROFILE, world_of
 from support.tests.checks.web.test_release_watched import Watched
 from support.tests.controls.control import fake
+from support.tests.controls.customers import specified
 from support.tests.fakes.certificates import running_http_server
 
 WITHIN_S = 120.0  # never waited for, unless a test fails
@@ -84,7 +85,9 @@ class Site:
 
     def visited(self):
         world = self.world()
-        traffic_guard.start_traffic(world, replace(world.installation.customers("looking at pages"), needed=NEEDED))
+        traffic_guard.start_traffic(
+            world, specified(world.installation.customers("looking at pages"), min_successes=NEEDED)
+        )
         return world
 
     def get(self):
@@ -176,7 +179,9 @@ def test_a_probe_whose_failure_is_a_finding_neither_ends_its_run_nor_refuses_the
     site.status = lambda probe, _: 500 if probe == "beside" else 200
     world, probe = site.world(), HttpProbe("beside", 50, [f"http://127.0.0.1:{site.port}/"])
     plan = ProbePlan([replace(probe, name="looks"), probe], WITHIN_S, unguarded=["beside"])
-    traffic_guard.start_traffic(world, traffic.Traffic(world.installation.observer.start(plan), "", "looks", needed=60))
+    traffic_guard.start_traffic(
+        world, specified(traffic.Traffic(world.installation.observer.start(plan), "", "looks"), min_successes=60)
+    )
     rollout.release(world)
     assert site.broken()
 

@@ -139,7 +139,10 @@ def test_a_backend_that_the_page_does_not_reach_is_requested_at_its_own_path(
         traffic = system.customers("looking at pages")
     page, other = system.observer.plans[0].probes
     assert (list(other.urls), list(other.expect_status)) == ([f"http://127.0.0.1:{port}/api"], [status])
-    assert (list(traffic.beside), traffic.groups) == ([other.name], {page.name: "/", other.name: "server"})
+    assert (list(traffic.specification.peer_probes), traffic.specification.groups) == (
+        [other.name],
+        {page.name: "/", other.name: "server"},
+    )
 
 
 def test_a_backend_that_is_down_before_the_fault_is_inconclusive(tmp_path: Path) -> None:

@@ -8,7 +8,6 @@ import re
 import threading
 import time
 from collections.abc import Callable, Iterator
-from dataclasses import replace
 from http.server import BaseHTTPRequestHandler
 from pathlib import Path
 from typing import Any
@@ -29,7 +28,7 @@ from holdfast.verdicts import own_load
 from holdfast.verdicts.attempts import SlowPhase
 from support.tests.checks.web.test_any_website import CUT, NOTHING, PROFILE, SPACE, Home, world_of
 from support.tests.checks.web.test_any_workload import release_without_image
-from support.tests.controls.customers import attempts, customers, journal
+from support.tests.controls.customers import attempts, customers, journal, specified
 from support.tests.explained import raises_explained
 from support.tests.fakes.certificates import running_http_server
 from support.tests.fakes.faults_fakes import ready_pod
@@ -91,7 +90,8 @@ def world(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[World]:
         made.installation._observer = lambda: Observer(home.as_cluster())  # type: ignore[assignment]
         looking = made.installation.customers("looking at pages")
         traffic_guard.start_traffic(
-            made, replace(looking, needed=5 * NEEDED, needed_in_release=NEEDED, needed_in_effect=NEEDED)
+            made,
+            specified(looking, min_successes=5 * NEEDED, min_requests_in_release=NEEDED, min_requests_in_effect=NEEDED),
         )
         monkeypatch.setattr(sample, "longest_pause", lambda _: 0.0)  # this machine may be busy
         yield made
@@ -143,7 +143,7 @@ def test_a_release_that_has_failed_is_rolled_back_without_a_full_sample(
     world: World, monkeypatch: pytest.MonkeyPatch, stuck: bool
 ) -> None:
     home: Any = world.suite.cluster
-    world.traffic.needed_in_release = 3000
+    specified(world.traffic, min_requests_in_release=3000)
     monkeypatch.setattr(own_load, "_BACKOFF_DELAY_S", 0.2)
     monkeypatch.setattr(Site, "refused", staticmethod(lambda _: len(home.releases) == 1))
     world.things.put(release_without_image(world, home) if stuck else rollout.release(world))

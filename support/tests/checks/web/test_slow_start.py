@@ -1,7 +1,6 @@
 """A slow website gets a longer run, and a refusal names what failed: the real observer and a real server."""
 
 import threading
-from dataclasses import replace
 
 from holdfast.base.limits import Limits
 from holdfast.checks.workloads import replacement, rollout
@@ -18,6 +17,7 @@ from support.tests.checks.web.test_any_website import PROFILE, world_of
 from support.tests.checks.web.test_failing_traffic import WITHIN_S, fail_once, refused, until
 from support.tests.checks.web.test_failing_traffic import site as site
 from support.tests.controls.control import fake
+from support.tests.controls.customers import specified
 from support.tests.explained import raises_explained
 
 
@@ -28,7 +28,8 @@ def test_a_website_with_one_slow_worker_gets_the_time_for_a_full_sample(site, mo
     monkeypatch.setattr("holdfast.scenario.traffic.watch.STABLE_RECOVERY_S", 0.1)
     site.worker = threading.Lock()
     world = site.world()
-    traffic_guard.start_traffic(world, traffic := replace(world.installation.customers("looking at pages"), needed=6))
+    traffic = specified(world.installation.customers("looking at pages"), min_successes=6)
+    traffic_guard.start_traffic(world, traffic)
     guard_of(world).warm_up()
     assert traffic.run.journal.planned_rates["looks"] <= 4
     assert not site.has_shed
@@ -36,7 +37,7 @@ def test_a_website_with_one_slow_worker_gets_the_time_for_a_full_sample(site, mo
     fault = traffic.run.mark("fault")
     until(lambda: traffic.run.confirmed(since=fault))
     traffic.settle(fault, within=0.01)
-    assert traffic.run.confirmed(since=fault) >= traffic.needed
+    assert traffic.run.confirmed(since=fault) >= traffic.specification.min_successes
 
 
 def test_the_profile_may_allow_less_than_one_request_a_second(site):

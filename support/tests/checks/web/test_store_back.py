@@ -15,7 +15,7 @@ from holdfast.scenario.traffic.spec import TrafficSpec
 from holdfast.verdicts.downtime import Moment
 from holdfast.verdicts.verdict import Verdict
 from support.tests.controls.control import fake
-from support.tests.controls.customers import attempts, ended, happened
+from support.tests.controls.customers import attempts, ended, finished, happened
 
 
 @pytest.mark.parametrize(
@@ -44,7 +44,7 @@ def test_the_website_is_not_blamed_for_failures_only_from_outside(inside, outsid
 @pytest.mark.parametrize(("promised", "result"), [(600, Unknown), (30, Broken)])
 def test_a_store_is_not_blamed_when_the_writer_ends_before_its_promised_time(promised, result):
     run = ended(attempts(DIRECT, away=1000))
-    writer, store = Writers(run, "ledger", DIRECT, run.journal), fake(identity=lambda: Identity("new", primary=True))
+    writer, store = finished(Writers(run, "ledger", DIRECT)), fake(identity=lambda: Identity("new", primary=True))
     world, asked = fake(suite=fake(limits=fake(settle=60))), fake(host="db.test", back_within=promised)
     with pytest.raises(result, match="time to recover" if result is Unknown else "did not come back"):
         dependencies._await_store_recovery(

@@ -1,6 +1,11 @@
 scenario:
   class: WayWriters
-  arguments: {leading: direct, needed: 200, most: 200.0, dense: true, goes_on: true}
+  arguments:
+    leading: direct
+    min_successes: 200
+    max_rate: 200.0
+    dense_during_fault: true
+    continues_after_verdict: true
   fault_s: 60.0
   injected_at: 22.1813
   healthy_at: 60.0009

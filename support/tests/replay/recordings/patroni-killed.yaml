@@ -1,6 +1,11 @@
 scenario:
   class: WayWriters
-  arguments: {leading: direct, needed: 200, most: 200.0, dense: true, goes_on: true}
+  arguments:
+    leading: direct
+    min_successes: 200
+    max_rate: 200.0
+    dense_during_fault: true
+    continues_after_verdict: true
   fault_s: 0.0
   injected_at: 8.8228
   healthy_at: 17.6859

@@ -1,6 +1,11 @@
 scenario:
   class: CacheWriters
-  arguments: {leading: copied, needed: 200, most: 200.0, dense: true, goes_on: true}
+  arguments:
+    leading: copied
+    min_successes: 200
+    max_rate: 200.0
+    dense_during_fault: true
+    continues_after_verdict: true
   fault_s: 0.0
   injected_at: 3.3944
   healthy_at: 9.921

@@ -1,6 +1,11 @@
 scenario:
   class: Visitors
-  arguments: {leading: looks, needed: 200, most: 300.0, dense: true, goes_on: false}
+  arguments:
+    leading: looks
+    min_successes: 200
+    max_rate: 300.0
+    dense_during_fault: true
+    continues_after_verdict: false
   fault_s: 0.0
   injected_at: 7.4404
   healthy_at: 15.7821

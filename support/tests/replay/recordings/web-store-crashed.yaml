@@ -1,6 +1,11 @@
 scenario:
   class: Traffic
-  arguments: {leading: writes, needed: 200, most: 100.0, dense: false, goes_on: false}
+  arguments:
+    leading: writes
+    min_successes: 200
+    max_rate: 100.0
+    dense_during_fault: false
+    continues_after_verdict: false
   fault_s: 0.0
   injected_at: 29.1387
   healthy_at: 47.9702

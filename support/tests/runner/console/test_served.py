@@ -10,6 +10,7 @@ import pytest
 from holdfast.observer.run import ObserverError, ProbeRun
 from holdfast.runner.console.availability import AvailabilityMonitor
 from holdfast.scenario.traffic import Traffic
+from support.tests.controls.customers import specified
 
 
 class FakeJournal:
@@ -22,7 +23,9 @@ class FakeJournal:
         self.write("begin", at=0.0, rates=dict.fromkeys(("page", *beside), 10))
         run = ProbeRun("run", self.agent, 1.0)
         run.read()
-        self.traffic = Traffic(run, "ledger", "page", beside=beside, titles={"proxy": "through the proxy"})
+        self.traffic = specified(
+            Traffic(run, "ledger", "page"), peer_probes=beside, titles={"proxy": "through the proxy"}
+        )
         self.poll = AvailabilityMonitor(self.traffic).poll
 
     def write(self, event, **fields):

@@ -14,6 +14,7 @@ from holdfast.plugin.store import (
     StoreSection,
     Unknown,
     Writers,
+    WritersSpec,
     new_ledger,
     row_of_note,
 )
@@ -69,7 +70,8 @@ class Peers(BaseStore):
             ProbePlan([*writers, probe("reader", pods[0], 1, consumes=True)], MAX_PROBE_RUN_S)
         )
         first, *others = (writer.name for writer in writers)
-        return Writers(run, ledger, first, members=self, more_writers=others, consumers=["reader"], most=0)
+        spec = WritersSpec(extra_writers=others, consumers=["reader"], max_rate=0)
+        return Writers(run, ledger, first, members=self, specification=spec)
 
     def stored(self, pod, traffic):
         """Yield the test writes that this member has, in the order of their revisions."""

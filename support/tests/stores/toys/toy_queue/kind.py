@@ -15,6 +15,7 @@ from holdfast.plugin.store import (
     StoreProbe,
     StoreSection,
     Writers,
+    WritersSpec,
     new_ledger,
 )
 
@@ -47,7 +48,7 @@ class Stream(BaseStore):
             server.xgroup_create(ledger, "group", "0", mkstream=True)
         probes = [StoreProbe("toy_queue.probe", name, 20, ledger, settings) for name in ("producer", "consumer")]
         run = self.system.observer.start(ProbePlan(probes, MAX_PROBE_RUN_S))
-        return Writers(run, ledger, "producer", consumers=["consumer"])
+        return Writers(run, ledger, "producer", specification=WritersSpec(consumers=["consumer"]))
 
     def read_places(self, traffic):
         def drain():
