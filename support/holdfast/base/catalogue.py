@@ -37,7 +37,7 @@ class Promise:
     judged_by: Sequence[str] = ()
     formerly: Mapping[str, str] = field(default_factory=dict, hash=False)  # name of an earlier scenario -> today's
     untested: str = ""  # what `tests` do not cover
-    limit_in_words: str = ""  # for the manual; `limit` keeps its released words, because results.json exports it
+    limit_in_words: str = ""  # for the manual; the words of `limit` never change, because results.json exports it
 
 
 @dataclass(frozen=True, slots=True)

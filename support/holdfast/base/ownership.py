@@ -64,6 +64,6 @@ def owns_object(kind: str, metadata: Mapping[str, Any]) -> bool:
     """Return whether holdfast created a Kubernetes object that has one of holdfast's fixed names."""
     if has_label(kind, metadata):
         return True
-    # Earlier releases left some objects without a label. The API server has recorded who wrote their fields.
+    # An object may lack the label. The API server has recorded who wrote its fields.
     managers = {entry.get("manager") for entry in metadata.get("managedFields") or []}
     return kind != "namespaces" and managers == {_FIELD_MANAGER}

@@ -18,7 +18,8 @@ from holdfast.kube.errors import Conflict, NotFound
 from holdfast.kube.kinds import kind_of
 from holdfast.kube.lookups import find
 from holdfast.kube.owned import delete_owned
-from holdfast.observer.install import NAMESPACE, OLD_JANITOR
+from holdfast.migrations.cluster_objects import UNVERSIONED_JANITOR
+from holdfast.observer.install import NAMESPACE
 
 INTENT = "holdfast.dev/intent"
 RUN = "holdfast.dev/run"
@@ -248,7 +249,7 @@ def write(cluster: Cluster, intent: Intent) -> None:
     body = intent.body()
     with contextlib.suppress(NotFound):
         # An earlier release's janitor takes every intent with the value "true", and would revert it a second time.
-        cluster.get("deployments", OLD_JANITOR, NAMESPACE)
+        cluster.get("deployments", UNVERSIONED_JANITOR, NAMESPACE)
         body["metadata"]["labels"][INTENT] = "own-janitor"
     cluster.create("configmaps", body, NAMESPACE)
 

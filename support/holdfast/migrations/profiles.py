@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+from hashlib import sha256
 from pathlib import Path
 from typing import Any
 
@@ -12,6 +13,15 @@ from holdfast.migrations.limits import convert_limit
 
 # With these names of the observer's image, a node would pull it from a stranger's account on Docker Hub.
 _FORMER_IMAGES = ("holdfast/observer:1", "docker.io/holdfast/observer:1")
+_FORMER_TEMPLATE_DIGESTS = (
+    "0690a9001a381da7514c35d39262dc47b95dabbeef7ebd260e52ba08e43f9492",  # 16cc32e4
+    "4b20a9dfedd01e9df45f1faa918cddf559b61be98f6d2bdbd8959f0e54abd74f",  # 92e8eda2
+)
+
+
+def is_former_template(content: bytes) -> bool:
+    """Return whether a profile is exactly what `holdfast init` of an earlier release wrote."""
+    return sha256(content).hexdigest() in _FORMER_TEMPLATE_DIGESTS
 
 
 def convert_profile(body: Any, file: Path) -> tuple[Any, str]:

@@ -10,10 +10,11 @@ from pathlib import Path
 
 from holdfast.kube import Json
 from holdfast.kube.client import Cluster
+from holdfast.migrations.cluster_objects import ORIGIN, UNVERSIONED_OBSERVER
 from holdfast.observer import token
 from holdfast.observer.agent import bootstrap
 from holdfast.observer.bundle import bundle_for
-from holdfast.observer.install import NAMESPACE, OLD_OBSERVER, CannotRun, NotInstalled
+from holdfast.observer.install import NAMESPACE, CannotRun, NotInstalled
 from holdfast.observer.instances import DAEMONSETS, SharedWorkload, nodes_of
 from holdfast.observer.placement import Placement
 from holdfast.observer.rollout import PodsUnschedulable, await_ready
@@ -156,11 +157,11 @@ def describe_footprint(cluster: Cluster, source: ObserverSection, profiles: Coll
 
 
 def legacy_observer_warnings(cluster: Cluster) -> list[str]:
-    """Return a warning if an earlier release's unauthenticated observer is installed, or []. Raises `ApiError`."""
-    if not SharedWorkload(cluster, DAEMONSETS, OLD_OBSERVER).read():
+    """Return a warning if the unversioned observer, which has no token, is installed. Raises `ApiError`."""
+    if not SharedWorkload(cluster, DAEMONSETS, UNVERSIONED_OBSERVER).read():
         return []
     return [
-        f"The DaemonSet {NAMESPACE}/{OLD_OBSERVER} of an earlier release relays requests for any pod, without a token. "
+        f"The DaemonSet {NAMESPACE}/{UNVERSIONED_OBSERVER} {ORIGIN} relays requests for any pod, without a token. "
         "This release does not use it; `holdfast uninstall` removes it once no other team uses it."
     ]
 

@@ -18,7 +18,7 @@ ROLE = "holdfast.dev/role"
 INSTANCE = "holdfast.dev/instance"  # the label on a workload, its pods and what they need: the workload's name
 USER_ANNOTATION_PREFIX = "users.holdfast.dev/"  # followed by the namespace of a profile that uses the object
 JANITOR = "holdfast.dev/janitor"  # on a run's Lease: the annotation that names its janitor
-OLD_JANITOR, OLD_OBSERVER = "janitor", "observer"  # the workloads' fixed names in earlier releases
+
 # What the strictest namespaces demand of each container (Pod Security Standard "restricted").
 RESTRICTED: Json = {"allowPrivilegeEscalation": False, "capabilities": {"drop": ["ALL"]}}
 REFUSED_S = 5.0  # time without a pod before looking for a rejection; a controller needs about a second

@@ -529,7 +529,7 @@ def _to_json_value(value: Any) -> Any:
 
 def http_answer(result: Mapping[str, Any]) -> HttpAnswer:
     """Convert the raw result of an agent's HTTP query to an `HttpAnswer`."""
-    failure = result.get("failure", "")  # `uninstall` may ask the agent of an earlier release
+    failure = result.get("failure", "")
     text = unreadable_body(result["error"]) if failure == NetworkFailure.UNREADABLE else result["text"]
     timed_out = result.get("timed_out", False)
     return HttpAnswer(result["status"], result["headers"], text, result["seconds"], result["error"], failure, timed_out)

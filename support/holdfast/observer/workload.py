@@ -218,7 +218,7 @@ def _apply(cluster: Cluster, body: Json) -> None:
     try:
         apply_owned(cluster, body)
     except NotOwned:
-        # Earlier releases left the janitor's ServiceAccount without a mark. It works as it is.
+        # A ServiceAccount without holdfast's mark works as it is.
         if body["kind"] != "ServiceAccount":
             raise
 

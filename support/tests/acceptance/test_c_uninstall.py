@@ -245,7 +245,9 @@ def test_the_last_uninstall_leaves_no_object_of_ours(
     janitor.ensure(cluster, ObserverSection(image=second.image), TWO, SOON_S, node_faults=True)
     staying = second.observer(cluster)
     found = OtherTeams.find_except(cluster, [TWO])  # the systems of the tests before this one, too
-    others = [Team(name, OWN_IMAGE, tmp_path, run).profile() for name in {first.name, *found.current, *found.earlier}]
+    others = [
+        Team(name, OWN_IMAGE, tmp_path, run).profile() for name in {first.name, *found.current, *found.unregistered}
+    ]
     ran = run(HOLDFAST, "--profile", ",".join(others), "uninstall")
     assert (ran.code, f"because it is used for the namespace {TWO}" in ran.text) == (ExitCode.OK, True)
     assert staying.ask_dns("localhost")

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
-from hashlib import sha256
 from os.path import lexists
 from pathlib import Path
 
@@ -17,17 +16,13 @@ from holdfast.commands.init import behave_project, editors
 from holdfast.journeys.drafting.merging import merge_into_profile
 from holdfast.journeys.drafting.openapi import from_openapi
 from holdfast.journeys.drafting.recording import from_curl, from_har
+from holdfast.migrations.profiles import is_former_template
 from holdfast.observer import distributions
 from holdfast.profiles.stores import KINDS
 
 _TEMPLATE = Path(__file__).with_name("template")
 _JOURNEY_FEATURE = "features/journey.feature"
 _REPORTS_GITIGNORE = "results/\nruns/\nlatest/\nproofs/\nhistory.jsonl\n.lock\n.unfinished\n"
-# The SHA-256 of the profile templates that earlier releases wrote.
-_RELEASED_TEMPLATES = (
-    "0690a9001a381da7514c35d39262dc47b95dabbeef7ebd260e52ba08e43f9492",  # 16cc32e4
-    "4b20a9dfedd01e9df45f1faa918cddf559b61be98f6d2bdbd8959f0e54abd74f",  # 92e8eda2
-)
 
 
 def init(
@@ -130,9 +125,9 @@ def _missing_clients(profile: str) -> Iterator[str]:
 
 
 def _is_unchanged_template(profile: Path) -> bool:
-    """Return whether the file is exactly the template of this or an earlier release, and so safe to replace."""
+    """Return whether the file is exactly a template that `init` has written, and so safe to replace."""
     content = profile.read_bytes()
-    return content == (_TEMPLATE / PROFILE_FILE).read_bytes() or sha256(content).hexdigest() in _RELEASED_TEMPLATES
+    return content == (_TEMPLATE / PROFILE_FILE).read_bytes() or is_former_template(content)
 
 
 def _draft_file_name(kind: str, draft: str) -> str:

@@ -62,13 +62,13 @@ def uninstall(uninstaller: Uninstaller, platform: ClusterProvider, profiles: Col
         if will_modify and (new_runs := runs.own_runs & runs.alive):
             raise team_objects.active_run_error(min(new_runs))
         teams = OtherTeams.find_except(cluster, namespaces)
-        busy_reason = runs.busy_reason or workloads.detect_legacy_run(cluster)
+        busy_reason = runs.busy_reason or workloads.detect_unversioned_run(cluster)
         team_objects.remove_run_records(uninstaller, runs, ended_runs)
         if is_installed:
             workloads.remove_unused_agents(
                 uninstaller, namespaces, teams, busy_reason, workloads.agents_in_use(cluster, runs)
             )
-            workloads.remove_legacy_agents(uninstaller, teams, busy_reason)
+            workloads.remove_unversioned_agents(uninstaller, teams, busy_reason)
         for profile in profiles:
             team_objects.remove_restore_roles(uninstaller, profile)
             team_objects.remove_guest_roles(uninstaller, profile)

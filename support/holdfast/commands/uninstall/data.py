@@ -12,7 +12,7 @@ from holdfast.checks.web.generic_system import GenericSystem
 from holdfast.clusters.base import ClusterProvider
 from holdfast.commands.profile_check.connection_tests import CONNECTION_ERRORS, reject_faults
 from holdfast.commands.uninstall.removal import Uninstaller
-from holdfast.commands.uninstall.workloads import detect_legacy_run
+from holdfast.commands.uninstall.workloads import detect_unversioned_run
 from holdfast.failover.base_store import find_any_store
 from holdfast.observer import presence
 from holdfast.observer.install import INSTANCE, ROLE
@@ -49,7 +49,7 @@ def remove_data(
             )
         return
     # That run may belong to this profile, and may still be writing.
-    if profile.stores and (keep_reason := detect_legacy_run(uninstaller.cluster)):
+    if profile.stores and (keep_reason := detect_unversioned_run(uninstaller.cluster)):
         uninstaller.report_kept("holdfast's own table and keys, if there are any", keep_reason)
         return
     for agent in observer.agents() if ended_runs else ():

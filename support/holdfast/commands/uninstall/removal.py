@@ -10,7 +10,8 @@ from holdfast.base.ownership import MANAGED_SELECTOR, NO_PROOF, owns_object
 from holdfast.kube import Cluster, Json
 from holdfast.kube.errors import Forbidden, NotFound
 from holdfast.kube.owned import is_foreign, read_metadata, title
-from holdfast.observer.install import NAMESPACE, OLD_JANITOR
+from holdfast.migrations.cluster_objects import is_unmarked_janitor_account
+from holdfast.observer.install import NAMESPACE
 
 Key = tuple[str, str, str | None]  # kind, name, namespace
 
@@ -50,12 +51,13 @@ class Uninstaller:
     def is_ours(self, kind: str, metadata: Json) -> bool:
         """Return whether an object is holdfast's.
 
-        Earlier releases left the janitor's ServiceAccount without any field, so its namespace has to carry the mark.
+        If the janitor's ServiceAccount has no mark, its namespace has to carry one.
         """
         if owns_object(kind, metadata):
             return True
-        is_bare_janitor = (kind, metadata["name"]) == ("serviceaccounts", OLD_JANITOR) and not metadata.get("labels")
-        return is_bare_janitor and not is_foreign(self.cluster, "namespaces", NAMESPACE, None)
+        return is_unmarked_janitor_account(kind, metadata) and not is_foreign(
+            self.cluster, "namespaces", NAMESPACE, None
+        )
 
     def delete(self, kind: str, name: str, namespace: str | None = NAMESPACE, *, verb: str = "delete") -> bool:
         """Delete an object if holdfast created it. Return False if an administrator has to do that instead.

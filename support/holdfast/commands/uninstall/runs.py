@@ -25,7 +25,7 @@ class ClusterRuns:
     """The runs that are recorded in the cluster. `own_namespaces` are those of the profiles being uninstalled."""
 
     own_namespaces: frozenset[str]
-    namespaces_by_run: Mapping[str, Collection[str]]  # run -> its profiles' namespaces; earlier releases record none
+    namespaces_by_run: Mapping[str, Collection[str]]  # run -> its profiles' namespaces, if it has recorded any
     alive: frozenset[str]
     leased: frozenset[str]
     faults: Sequence[Intent]

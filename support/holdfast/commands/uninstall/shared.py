@@ -8,19 +8,19 @@ from holdfast.clusters import fault_log
 from holdfast.commands.rights import is_privileged_for_others
 from holdfast.commands.uninstall import stuck_namespace
 from holdfast.commands.uninstall.removal import Uninstaller
-from holdfast.commands.uninstall.team_objects import ADMIN_VERB, LEGACY_ROLE_NAME, RBAC_KINDS
+from holdfast.commands.uninstall.team_objects import ADMIN_VERB, RBAC_KINDS
 from holdfast.commands.uninstall.teams import MANAGED_BY
-from holdfast.commands.uninstall.workloads import LEGACY_OBJECTS
 from holdfast.faults import janitor
 from holdfast.kube import ApiError, Cluster, Json, NotFound
 from holdfast.kube.owned import delete_owned, is_foreign
+from holdfast.migrations.cluster_objects import SHARED_ROLE_NAME, UNVERSIONED_AGENTS
 from holdfast.observer import presence, probe_pods
 from holdfast.observer.install import NAMESPACE, has_namespace
 from holdfast.runner.rbac_manifest import is_privileged
 
 _KINDS = ("daemonsets", "deployments", "jobs", "leases", "configmaps", "secrets", *RBAC_KINDS[:2], "serviceaccounts")
-_UNLABELLED = {  # what earlier releases created without a label
-    *(key for objects in LEGACY_OBJECTS for key in objects),
+_UNLABELLED = {  # what may exist without a label
+    *(key for objects in UNVERSIONED_AGENTS for key in objects),
     ("configmaps", fault_log.CONFIG_MAP),
     ("serviceaccounts", "janitor"),
 }
@@ -32,7 +32,7 @@ _IN_EVERY_NAMESPACE = {  # by Kubernetes, Istio and OpenShift
 }
 # Objects with such an owner, like a scanner's report, are deleted with it. A foreign owner keeps the namespace anyway.
 _OWNERS = {"Pod", "ReplicaSet", "Deployment", "DaemonSet", "Job", "ServiceAccount", "ConfigMap", "Role"}
-_ROLES = (LEGACY_ROLE_NAME, janitor.ROLE_NAME, "holdfast-uncordon")
+_ROLES = (SHARED_ROLE_NAME, janitor.ROLE_NAME, "holdfast-uncordon")
 _DELETION_TIMEOUT_S = 90.0
 _MAX_NAMES = 3
 

@@ -11,6 +11,7 @@ from holdfast.faults import intents, janitor, lease
 from holdfast.faults.halt import halt
 from holdfast.faults.janitor_agent import removing
 from holdfast.kube.workloads import is_finished
+from holdfast.migrations.cluster_objects import ORIGIN, SHARED_ROLE_NAME
 from holdfast.observer import leftovers, presence, probe_pods
 from holdfast.observer.install import NAMESPACE, ROLE
 from holdfast.profiles import Profile
@@ -20,7 +21,6 @@ RBAC_KINDS = ("rolebindings", "roles", "clusterrolebindings", "clusterroles")
 # This verb identifies an administrator: `holdfast rights` never grants it. An account that has only those permissions
 # would lose them halfway through deleting its own Roles.
 ADMIN_VERB = "deletecollection"
-LEGACY_ROLE_NAME = "holdfast-suite"
 _HALTED_S = 120.0  # for a halted run to clean up
 _STOPPING_S = 60.0  # for the pod of a deleted Job to end
 _DEAD_S = presence.HEARTBEAT_TIMEOUT_S + 5.0  # for a killed run to count as dead
@@ -129,7 +129,7 @@ def remove_guest_roles(uninstaller: Uninstaller, profile: Profile) -> None:
 def remove_roles(uninstaller: Uninstaller, runs: ClusterRuns) -> None:
     """Delete the janitor's Roles in the profiles' namespaces, and the RBAC objects from `holdfast rights`."""
     if runs.unattributed:
-        reason = f"the run {runs.unattributed[0]} of an earlier release is active, and may need them"
+        reason = f"the run {runs.unattributed[0]} {ORIGIN} is active, and may need them"
         uninstaller.report_kept("the profile's Roles", reason, ExitCode.IN_THE_WAY)
         return
     for namespace in sorted(runs.own_namespaces):
@@ -142,4 +142,4 @@ def remove_roles(uninstaller: Uninstaller, runs: ClusterRuns) -> None:
             objects = uninstaller.find(kind, None, selector) or uninstaller.find(kind, namespace, selector)
             uninstaller.delete_all(kind, objects, verb=ADMIN_VERB)
         for kind in RBAC_KINDS[:2]:
-            uninstaller.delete(kind, LEGACY_ROLE_NAME, namespace, verb=ADMIN_VERB)
+            uninstaller.delete(kind, SHARED_ROLE_NAME, namespace, verb=ADMIN_VERB)

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Collection
 from dataclasses import dataclass
 
-from holdfast.commands.uninstall.team_objects import LEGACY_ROLE_NAME
 from holdfast.faults import janitor
 from holdfast.kube import Cluster, Json
 from holdfast.kube.errors import Forbidden
 from holdfast.kube.lookups import find
+from holdfast.migrations.cluster_objects import SHARED_ROLE_NAME, is_role_of_a_team
 from holdfast.observer import agents
 from holdfast.observer.install import NAMESPACE, has_namespace
 from holdfast.observer.instances import installed_versions, users_of
@@ -24,7 +24,7 @@ class OtherTeams:
     """The other teams that use holdfast in this cluster, each identified by its namespace."""
 
     current: frozenset[str]  # registered with a versioned observer or janitor, or given their own RBAC objects
-    earlier: frozenset[str]  # known only by a RoleBinding, so they may use an earlier release's observer and janitor
+    unregistered: frozenset[str]  # known only by a RoleBinding, so they may use the unversioned observer and janitor
     vanished: frozenset[str]  # their namespaces are gone
     is_complete: bool  # whether the account may list RoleBindings everywhere
 
@@ -37,24 +37,26 @@ class OtherTeams:
                 current.update(users_of(body))
         try:
             bindings, is_complete = cluster.list("rolebindings", None, MANAGED_BY), True
-            earlier = {binding["metadata"]["namespace"] for binding in bindings if _is_team_binding(cluster, binding)}
+            unregistered = {
+                binding["metadata"]["namespace"] for binding in bindings if _is_team_binding(cluster, binding)
+            }
         except Forbidden:
-            bindings, earlier, is_complete = [], set(), False
+            bindings, unregistered, is_complete = [], set(), False
         current |= {binding["metadata"]["labels"].get(TESTED_NAMESPACE_LABEL, "") for binding in bindings} - {""}
-        existing = {name for name in (current | earlier) - {*own_namespaces} if has_namespace(cluster, name)}
+        existing = {name for name in (current | unregistered) - {*own_namespaces} if has_namespace(cluster, name)}
         return cls(
             current=frozenset(current & existing),
-            earlier=frozenset((earlier - current) & existing),
+            unregistered=frozenset((unregistered - current) & existing),
             vanished=frozenset(current - existing),
             is_complete=is_complete,
         )
 
-    def reason_to_keep(self, *, only_earlier: bool = False) -> str:
+    def reason_to_keep(self, *, only_unregistered: bool = False) -> str:
         """Return why shared objects must be kept for other teams, or "" if they can be deleted.
 
-        `only_earlier` considers only the teams that may be on an earlier release.
+        `only_unregistered` considers only the teams that may use the unversioned agents.
         """
-        if users := self.earlier if only_earlier else self.current | self.earlier:
+        if users := self.unregistered if only_unregistered else self.current | self.unregistered:
             return used_by(users)
         return "" if self.is_complete else "this account cannot see whether other teams use it"
 
@@ -67,12 +69,8 @@ def used_by(namespaces: Collection[str]) -> str:
 
 
 def _is_team_binding(cluster: Cluster, binding: Json) -> bool:
-    """Return whether a RoleBinding shows that a team tests its namespace with holdfast.
-
-    Earlier releases also put a Role of the same name into the ingress controller's namespace, but it only lists pods.
-    """
+    """Return whether a RoleBinding shows that a team tests its namespace with holdfast."""
     name, namespace = binding["metadata"]["name"], binding["metadata"]["namespace"]
-    if name != LEGACY_ROLE_NAME or namespace == NAMESPACE:
+    if name != SHARED_ROLE_NAME or namespace == NAMESPACE:
         return bool(name == janitor.ROLE_NAME)
-    rules = find(cluster, "roles", name, namespace).get("rules") or []
-    return any(rule.get("resources") != ["pods"] for rule in rules)
+    return is_role_of_a_team(find(cluster, "roles", name, namespace).get("rules") or [])

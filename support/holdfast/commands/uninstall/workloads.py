@@ -11,16 +11,12 @@ from holdfast.commands.uninstall.teams import OtherTeams, used_by
 from holdfast.faults import janitor
 from holdfast.kube import Cluster
 from holdfast.kube.kinds import kind_of
+from holdfast.migrations.cluster_objects import ORIGIN, UNVERSIONED_AGENTS, UNVERSIONED_JANITOR, UNVERSIONED_OBSERVER
 from holdfast.observer import agents, presence
-from holdfast.observer.install import INSTANCE, NAMESPACE, OLD_JANITOR, OLD_OBSERVER, ROLE
+from holdfast.observer.install import INSTANCE, NAMESPACE, ROLE
 from holdfast.observer.instances import DAEMONSETS, SharedWorkload, installed_versions, users_of
 from holdfast.observer.observer import Observer, ObserverError
 
-# What earlier releases have installed, the workload first.
-LEGACY_OBJECTS = (
-    ((DAEMONSETS, OLD_OBSERVER), ("configmaps", "observer-agent")),
-    (("deployments", OLD_JANITOR), ("configmaps", "janitor-agent"), ("rolebindings", "janitor"), ("roles", "janitor")),
-)
 _REQUEST_TIMEOUT_S = 3.0
 
 
@@ -71,26 +67,26 @@ def remove_unused_agents(
                 uninstaller.report_kept(_display_name(instance), needed or used_by(others))
 
 
-def remove_legacy_agents(uninstaller: Uninstaller, teams: OtherTeams, busy_reason: str) -> None:
-    """Delete the observer and janitor of earlier releases, unless another team may need them.
+def remove_unversioned_agents(uninstaller: Uninstaller, teams: OtherTeams, busy_reason: str) -> None:
+    """Delete the unversioned observer and janitor, unless another team may need them.
 
-    A team on an earlier release would reinstall them with its next run.
+    Such a team would reinstall them with its next run.
     """
-    for objects in LEGACY_OBJECTS:
+    for objects in UNVERSIONED_AGENTS:
         instance = SharedWorkload(uninstaller.cluster, *objects[0])
         if not uninstaller.find("pods", NAMESPACE, f"{ROLE}={instance.name},!{INSTANCE}") and not teams.is_complete:
             continue
         if not uninstaller.may_exist(*objects[0]):
             continue
-        if reason := busy_reason or teams.reason_to_keep(only_earlier=True):
+        if reason := busy_reason or teams.reason_to_keep(only_unregistered=True):
             warning = ", which is open to every pod" if instance.kind == DAEMONSETS else ""
-            uninstaller.report_kept(f"{_display_name(instance)} of an earlier release{warning}", reason)
+            uninstaller.report_kept(f"{_display_name(instance)} {ORIGIN}{warning}", reason)
         else:
             _remove_agent(uninstaller, instance, objects)
 
 
-def detect_legacy_run(cluster: Cluster) -> str:
-    """Return a message if a run of an earlier release is active, and otherwise "".
+def detect_unversioned_run(cluster: Cluster) -> str:
+    """Return a message if a run that uses the unversioned observer is active, and otherwise "".
 
     Without faults, such a run can be detected only by the probes in its observer.
     """
@@ -98,7 +94,7 @@ def detect_legacy_run(cluster: Cluster) -> str:
     for agent in observer.agents() if observer.adopt(f"{ROLE}=observer,!{INSTANCE}") else ():
         try:
             if agent.call("GET", "clock", None, _REQUEST_TIMEOUT_S).get("running"):
-                return "a run of an earlier release is probing"
+                return f"a run {ORIGIN} is probing"
         except ObserverError:
             continue
     return ""
@@ -111,7 +107,7 @@ def _remove_agent(uninstaller: Uninstaller, instance: SharedWorkload, objects: C
     """
     workload, *dependencies = objects
     if not uninstaller.delete(*workload):
-        if instance.name in (OLD_OBSERVER, OLD_JANITOR):  # its release would not start it again
+        if instance.name in (UNVERSIONED_OBSERVER, UNVERSIONED_JANITOR):  # no run would start it again
             return
         if instance.pods():
             uninstaller.report_removed(f"the pods of {_display_name(instance)}")

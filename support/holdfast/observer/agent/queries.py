@@ -21,7 +21,7 @@ from .web import Reply, exchange, unreadable_reply
 
 QueryResult = dict[str, Any]
 Query = Callable[[Mapping[str, Any], float], Awaitable[QueryResult]]
-# Short names of stores' queries, which the agents of earlier releases understand too.
+# Short names of stores' queries.
 _SHORT_NAMES = {"sql": "holdfast.stores.postgres.queries:sql", "redis": "holdfast.stores.redis.queries:redis"}
 _THREADS, _MOST_THREADS = DaemonThreads(), 256  # separate from the DNS threads, which the probes need
 _MAX_DELAY_S = 20.0  # for a query that is scheduled with `at`
