@@ -15,7 +15,7 @@ from typing import Any
 
 from holdfast.base.catalogue import promise_ids_by_tag, promises
 from holdfast.base.feature_files import UnreadableFeature, read
-from holdfast.base.paths import project_dir
+from holdfast.base.paths import shipped_dir
 from holdfast.base.topics import TOPICS
 from holdfast.report.scenario_ids import ID_PREFIX
 from holdfast.runner.shared_faults import promises_of_then_steps
@@ -283,7 +283,7 @@ def _orders_with_when() -> list[list[str]]:
 
 def main(arguments: Sequence[str] = ()) -> int:
     """Lint the features and steps of the project or of the given folder. Return 1 if there is any finding."""
-    root = Path(arguments[0]) if arguments else project_dir()
+    root = Path(arguments[0]) if arguments else shipped_dir()
     findings = [str(finding) for finding in check_features(root / "features")]
     findings += check_ids(root / "features")
     findings += check_steps(root / "steps")

@@ -10,7 +10,7 @@ import subprocess
 import sys
 from collections import Counter
 
-from holdfast.base.paths import project_dir
+from holdfast.base.paths import shipped_dir
 
 GENERAL = "general"
 SYSTEMS = ("bud-stack", "hello-dd", "persys-cloud", "svetu")  # not the shop: its whole run takes more than an hour
@@ -33,7 +33,7 @@ def changes() -> str:
     """Return `git diff --numstat` for this branch, or on main for the last commit. Return "" without a git history."""
     for commits in ("origin/main...HEAD", "HEAD~...HEAD"):
         command = ["git", "diff", "--numstat", "--no-renames", commits]
-        if numstat := subprocess.run(command, cwd=project_dir(), capture_output=True, text=True, check=False).stdout:
+        if numstat := subprocess.run(command, cwd=shipped_dir(), capture_output=True, text=True, check=False).stdout:
             return numstat
     return ""
 

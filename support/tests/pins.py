@@ -17,7 +17,7 @@ from pathlib import Path
 from typing import Literal
 
 from holdfast.base.errors import Refusal
-from holdfast.base.paths import project_dir
+from holdfast.base.paths import shipped_dir
 from holdfast.base.progress import ProgressReporter
 from holdfast.clusters.load_generator import VEGETA
 from holdfast.profiles import DEFAULT_PROFILE
@@ -97,7 +97,7 @@ def go_modules(folder: Path, need: Need, scratch: Path) -> Source:
 
 def _export_lock_file(*flags: str) -> list[str]:
     arguments = ["export", "--frozen", "--no-hashes", "--no-emit-project", "--no-header", "--no-annotate", *flags]
-    return run([toolchain.uv() or "uv", *arguments], cwd=project_dir()).stdout.splitlines()
+    return run([toolchain.uv() or "uv", *arguments], cwd=shipped_dir()).stdout.splitlines()
 
 
 def _check_python(scratch: Path) -> Iterator[Source]:
@@ -110,7 +110,7 @@ def _check_python(scratch: Path) -> Iterator[Source]:
     )
     for file, need in {recipe.requirements: need for recipe, need in _recipes() if recipe.requirements}.items():
         pins = re.findall(r"^\w\S*", file.read_text(), re.MULTILINE)
-        yield python(str(file.resolve().relative_to(project_dir())), need, pins, scratch)
+        yield python(str(file.resolve().relative_to(shipped_dir())), need, pins, scratch)
 
 
 def _recipes() -> list[tuple[images.Recipe, Need]]:
@@ -127,7 +127,7 @@ def _recipes() -> list[tuple[images.Recipe, Need]]:
 
 
 def _check_npm(scratch: Path) -> Source:
-    lock = project_dir() / "reports" / "package-lock.json"
+    lock = shipped_dir() / "reports" / "package-lock.json"
     home = scratch / "report"
     home.mkdir()
     gone = []

@@ -124,6 +124,3 @@ def is_user_feature(feature_file: str | Path) -> bool:
     """Return whether a feature file is the user's rather than a shipped one."""
     path = os.path.abspath(feature_file) + os.sep
     return not any(path.startswith(os.path.join(folder, "")) for folder in shipped_features())
-
-
-project_dir = shipped_dir  # its name in release 0.1

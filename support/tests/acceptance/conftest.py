@@ -16,7 +16,7 @@ from pathlib import Path
 import pytest
 
 from holdfast.base.errors import ExitCode
-from holdfast.base.paths import project_dir, state_dir
+from holdfast.base.paths import shipped_dir, state_dir
 from holdfast.base.progress import ProgressReporter
 from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast_lab import commands, delivery, systems
@@ -97,7 +97,7 @@ def run(harm: Watch) -> Run:
             started = time.monotonic()
             process = subprocess.run(
                 argv,
-                cwd=project_dir(),
+                cwd=shipped_dir(),
                 env=environment,
                 stdin=subprocess.DEVNULL,
                 stdout=subprocess.PIPE,

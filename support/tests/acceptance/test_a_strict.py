@@ -10,7 +10,7 @@ import pytest
 import yaml
 
 from holdfast.base.errors import ExitCode, Refusal, Skipped
-from holdfast.base.paths import project_dir
+from holdfast.base.paths import shipped_dir
 from holdfast.base.progress import ProgressReporter
 from holdfast.checks.workloads.rollout import missing_image
 from holdfast.faults import janitor
@@ -97,7 +97,7 @@ class Lab:
             for key, value in variables.items()
         }
         return subprocess.run(
-            words, cwd=project_dir(), env=os.environ | variables, capture_output=True, text=True, check=False
+            words, cwd=shipped_dir(), env=os.environ | variables, capture_output=True, text=True, check=False
         )
 
     def kubectl(self, *words, stdin):

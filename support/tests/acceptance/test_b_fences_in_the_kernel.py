@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 
-from holdfast.base.paths import project_dir
+from holdfast.base.paths import shipped_dir
 
 pytestmark = pytest.mark.acceptance
 
@@ -19,7 +19,7 @@ def seen() -> dict[str, Any]:
     """What the lab found, in namespaces that end with it."""
     apart = ["unshare", "--net", "--mount", "--pid", "--fork", "--mount-proc", "--kill-child"]
     command = [*apart, sys.executable, "-m", "support.tests.acceptance.fences.lab"]
-    done = subprocess.run(command, cwd=project_dir(), capture_output=True, text=True, timeout=120, check=False)
+    done = subprocess.run(command, cwd=shipped_dir(), capture_output=True, text=True, timeout=120, check=False)
     assert done.returncode == 0, done.stderr
     found: dict[str, Any] = json.loads(done.stdout.splitlines()[-1])
     sys.stdout.write(f"{found}\n")

@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 import yaml
 
-from holdfast.base.paths import project_dir
+from holdfast.base.paths import shipped_dir
 from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.faults.copies import COPY
 from holdfast.faults.intents import read_all
@@ -96,7 +96,7 @@ def test_the_copy_of_a_killed_drill_is_isolated_and_then_removed(
     with log.open("w") as output:
         drill = subprocess.Popen(
             [BEHAVE, "--tags", "@PG-116"],
-            cwd=project_dir(),
+            cwd=shipped_dir(),
             env=os.environ | variables | {"HOLDFAST_KUBECONFIG": str(kubeconfig)},
             stdout=output,
             stderr=output,

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from holdfast.base.errors import ExitCode
-from holdfast.base.paths import project_dir
+from holdfast.base.paths import shipped_dir
 from holdfast.base.progress import ProgressReporter
 from holdfast.report import report
 from holdfast.report.stored_explanation import explanation_in
@@ -66,7 +66,7 @@ def broken(run, name: str) -> str:
     delivery.restore_replica_counts(EmbeddedProvider())
     Saboteur(system, EmbeddedProvider(), ProgressReporter()).apply(sabotage)
     delivery.unmark_sabotaged(system, EmbeddedProvider())
-    return str(project_dir() / sabotage.profile) if sabotage.profile else system.name
+    return str(shipped_dir() / sabotage.profile) if sabotage.profile else system.name
 
 
 @pytest.mark.changes("notes/*", "single/*", "databases/*", "caches/*", "storefront/*", "inventory/*")

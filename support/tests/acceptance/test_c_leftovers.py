@@ -13,7 +13,7 @@ from pathlib import Path
 
 import pytest
 
-from holdfast.base.paths import project_dir, state_dir
+from holdfast.base.paths import shipped_dir, state_dir
 from holdfast.base.settings import new_run_id
 from holdfast.faults.lease import LABEL
 from holdfast.observer.install import NAMESPACE
@@ -63,7 +63,7 @@ def test_the_records_of_a_killed_run_are_named_until_they_are_forgotten(run: Run
     notes = {"HOLDFAST_PROFILE": str(profile), "HOLDFAST_PLATFORM": "existing"}
     run_env = {"KUBECONFIG": str(state_dir() / "kubeconfig"), "HOLDFAST_RUN": killed, "HOLDFAST_RUN_DIR": str(tmp_path)}
     command, env = [BEHAVE, "--tags", "@WB-107"], {**os.environ, **notes, **run_env}
-    with subprocess.Popen(command, cwd=project_dir(), env=env, start_new_session=True) as process:
+    with subprocess.Popen(command, cwd=shipped_dir(), env=env, start_new_session=True) as process:
         try:
             assert within(WITHIN_S, lambda: has_lease(killed) and stored("hf") > 20)
             status = run(HOLDFAST, "status", env=notes).text

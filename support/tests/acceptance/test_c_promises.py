@@ -12,7 +12,7 @@ from pathlib import Path
 
 import pytest
 
-from holdfast.base.paths import default_example, project_dir
+from holdfast.base.paths import default_example, shipped_dir
 from holdfast.observer import token
 from holdfast.observer.observer import AgentClient
 from holdfast.profiles.files import file_of
@@ -97,7 +97,7 @@ def test_a_fault_does_not_outlive_a_killed_run(run: Run, tmp_path: Path, promise
     # Few customers: on a slow host the usual number overloads the shop, and holdfast then refuses the fault.
     (profile := tmp_path / "shop.yaml").write_text(f"{file_of(default_example()).read_text()}\nmost_per_second: 5\n")
     env = {**os.environ, "HOLDFAST_PROFILE": str(profile), "HOLDFAST_PLATFORM": "embedded"}
-    run_of_fault = subprocess.Popen(words, cwd=project_dir(), env=env, stdout=log, stderr=log, start_new_session=True)
+    run_of_fault = subprocess.Popen(words, cwd=shipped_dir(), env=env, stdout=log, stderr=log, start_new_session=True)
     try:
         begun = within(120, lambda: bool(_open_intents("processes-frozen", "machine-power-off")))
         assert begun, f"no fault was begun: {(tmp_path / 'run').read_text()}"

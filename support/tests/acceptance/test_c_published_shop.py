@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 import yaml
 
-from holdfast.base.paths import project_dir
+from holdfast.base.paths import shipped_dir
 from holdfast.base.progress import ProgressReporter
 from holdfast.report import folders
 from holdfast.report.verdict import read_results
@@ -22,7 +22,7 @@ from support.tests.acceptance.conftest import BEHAVE, CommandOutcome, Run, ask_d
 pytestmark = pytest.mark.acceptance
 SHOP = systems.ExampleSystem("jewelry-shop")
 SHUT = catalogue(SHOP)["JS-H-15"]
-PUBLISHED = project_dir() / SHUT.profile
+PUBLISHED = shipped_dir() / SHUT.profile
 
 
 def in_the_shop(*words: str, stdin: str | None = None) -> str:

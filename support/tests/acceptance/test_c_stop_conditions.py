@@ -16,7 +16,7 @@ import yaml
 from hamcrest import equal_to
 
 from holdfast.base.errors import ExitCode
-from holdfast.base.paths import project_dir, state_dir
+from holdfast.base.paths import shipped_dir, state_dir
 from holdfast.base.waiting import eventually, fixed_interval
 from holdfast.faults import intents
 from holdfast.observer.observer import AgentClient, Observer
@@ -84,7 +84,7 @@ class Watched:
         with (
             (log := folder / "console").open("w") as console,
             subprocess.Popen(
-                words, cwd=project_dir(), env=os.environ | variables, stdout=console, stderr=console
+                words, cwd=shipped_dir(), env=os.environ | variables, stdout=console, stderr=console
             ) as ran,
         ):
             try:

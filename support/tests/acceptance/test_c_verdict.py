@@ -9,7 +9,7 @@ from types import SimpleNamespace
 import pytest
 
 from holdfast.base.matchers.base import mismatch
-from holdfast.base.paths import project_dir
+from holdfast.base.paths import shipped_dir
 from holdfast.checks import diagnosis
 from holdfast.runner import lifecycle
 from holdfast.scenario.world import World
@@ -20,7 +20,7 @@ pytestmark = pytest.mark.acceptance
 
 
 def test_the_readiness_of_the_platform_is_judged_alike_in_report_summary_and_exit_code(tmp_path: Path) -> None:
-    run = own_run.run(tmp_path, project_dir(), ["--tags", "@JS-101"], {"JS-101": "jewelry-shop"})
+    run = own_run.run(tmp_path, shipped_dir(), ["--tags", "@JS-101"], {"JS-101": "jewelry-shop"})
     assert run.disagreements() == []
     assert run.verdict.green, run.verdict.failure_reasons
 

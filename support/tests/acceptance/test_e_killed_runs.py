@@ -18,7 +18,7 @@ from typing import Any
 
 import pytest
 
-from holdfast.base.paths import project_dir
+from holdfast.base.paths import shipped_dir
 from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.clusters.base import NodeFaults
 from holdfast.faults.base import _JANITOR_GRACE_S
@@ -43,7 +43,7 @@ _NUMBERS = count(1)
 
 def start(kind: str) -> subprocess.Popen[str]:
     words = [sys.executable, "-m", "support.tests.acceptance.killed_run", kind, f"{HELD_S:g}", f"k{next(_NUMBERS)}"]
-    process = subprocess.Popen(words, cwd=project_dir(), stdout=subprocess.PIPE, text=True, start_new_session=True)
+    process = subprocess.Popen(words, cwd=shipped_dir(), stdout=subprocess.PIPE, text=True, start_new_session=True)
     assert process.stdout is not None
     assert process.stdout.readline() == "open\n"
     return process
@@ -138,7 +138,7 @@ def test_a_node_comes_back_when_the_runs_systemd_unit_ends(kind: str) -> None:
     unit.mkdir()
     run = [sys.executable, "-m", "support.tests.acceptance.killed_run", kind, "120", f"k{next(_NUMBERS)}"]
     process = subprocess.Popen(
-        ["sh", "-c", f'echo 0 > {unit}/cgroup.procs && exec "$@"', "sh", *run], cwd=project_dir()
+        ["sh", "-c", f'echo 0 > {unit}/cgroup.procs && exec "$@"', "sh", *run], cwd=shipped_dir()
     )
 
     def end_unit() -> bool:

@@ -22,7 +22,7 @@ import yaml
 from holdfast import cli, profiles
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.ownership import MANAGED
-from holdfast.base.paths import project_dir
+from holdfast.base.paths import shipped_dir
 from holdfast.clusters import choice
 from holdfast.clusters.base import HostPrerequisite
 from holdfast.commands.test import run
@@ -97,7 +97,7 @@ def home(tmp_path: Path, own: Stub, far: Stub) -> Iterator[Path]:
     """A home with the project's own cluster and a kubeconfig for another one; no variable chooses any of them."""
     own.write(tmp_path / "state/kubeconfig")
     far.write(tmp_path / "far")
-    shipped = (project_dir() / "support/holdfast_examples/jewelry_shop/profile.yaml").read_text()
+    shipped = (shipped_dir() / "support/holdfast_examples/jewelry_shop/profile.yaml").read_text()
     (tmp_path / "shop.yaml").write_text(shipped.replace("cluster: {", "cluster: {context: far, "))
     (tmp_path / "folder").mkdir()
     before, terminated = Path.cwd(), signal.getsignal(signal.SIGTERM)
@@ -159,7 +159,7 @@ def _behave() -> int:
 
 def _child(arguments: Any, environment: dict[str, str]) -> int:
     """Stands in for the child of `test` and `prove`: it runs in another folder."""
-    os.chdir(project_dir())
+    os.chdir(shipped_dir())
     sys.stdout.write(f"{choice.choose_cluster()}\n")
     return ExitCode.NOTHING_RUN
 

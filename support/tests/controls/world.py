@@ -13,7 +13,7 @@ from hamcrest.core.matcher import Matcher
 
 from holdfast.base import waiting
 from holdfast.base.limits import Limits
-from holdfast.base.paths import project_dir
+from holdfast.base.paths import shipped_dir
 from holdfast.base.waiting import Deadline
 from holdfast.failover.health_checks import InspectedMembers, InspectedPrimary
 from holdfast.kube import ApiError
@@ -38,9 +38,9 @@ _FOLDERS = "checks failover journeys scenario stores"
 # Modules by their last name, and by that of their folder where two have the same, such as "redis/failover".
 # If several share a name, the first that has the wanted attribute is used. The library comes before the examples.
 _MODULES = [
-    (name, ".".join(file.relative_to(project_dir() / "support").with_suffix("").parts))
+    (name, ".".join(file.relative_to(shipped_dir() / "support").with_suffix("").parts))
     for folder in (*(f"holdfast/{name}" for name in _FOLDERS.split()), "holdfast_examples/*/binding")
-    for file in sorted((project_dir() / "support").glob(f"{folder}/**/*.py"))
+    for file in sorted((shipped_dir() / "support").glob(f"{folder}/**/*.py"))
     for name in (file.stem, f"{file.parent.name}/{file.stem}")
 ]
 _REAL_STORE_METHODS = (
@@ -49,7 +49,6 @@ _REAL_STORE_METHODS = (
     "require_all_rejoined",
     "require_no_second_primary",
     "split_brain_evidence",
-    "why_lost",
 )
 _SHORT_S = 0.05  # for every wait: a fake does not change by itself
 

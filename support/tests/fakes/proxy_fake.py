@@ -15,7 +15,7 @@ from typing import Any
 import httpx
 from hamcrest import equal_to
 
-from holdfast.base.paths import project_dir
+from holdfast.base.paths import shipped_dir
 from holdfast.base.waiting import eventually
 from holdfast.kube.execution import ExecResult
 from holdfast.profiles.model import FaultProxy
@@ -24,7 +24,7 @@ from support.tests.patience import HUNG_S
 
 STOCK, PRICE = "stock service", "price service"
 CUT, NOTHING = 0, -1  # returned instead of an HTTP status: the connection was closed, or the request timed out
-_FILES = project_dir() / "support" / "holdfast_examples" / "common" / "images" / "fault-proxy"
+_FILES = shipped_dir() / "support" / "holdfast_examples" / "common" / "images" / "fault-proxy"
 # Two of the proxy's ports are fixed, so each process uses its own loopback address in 127.0.0.0/8.
 _ADDRESS = ".".join(map(str, (127, os.getpid() >> 16 & 255, os.getpid() >> 8 & 255, os.getpid() & 255)))
 _PORTS = {STOCK: 8001, PRICE: 8002}

@@ -6,12 +6,12 @@ from typing import Any
 
 import yaml
 
-from holdfast.base.paths import project_dir
+from holdfast.base.paths import shipped_dir
 from holdfast.kube import NotFound
 from holdfast.profiles import load_profile
 from holdfast.profiles.live import complete_from_cluster
 
-_MANIFESTS = project_dir() / "support" / "holdfast_examples" / "jewelry_shop" / "manifests"
+_MANIFESTS = shipped_dir() / "support" / "holdfast_examples" / "jewelry_shop" / "manifests"
 _RESOURCES = yaml.safe_load((_MANIFESTS / "kustomization.yaml").read_text(encoding="utf-8"))["resources"]
 _BODIES = [
     body

@@ -12,7 +12,7 @@ from pathlib import Path
 
 import pytest
 
-from holdfast.base.paths import project_dir
+from holdfast.base.paths import shipped_dir
 from support.tests.marks import marks_tests
 
 Ask = Callable[[str], str]
@@ -42,7 +42,7 @@ def ask() -> Iterator[Ask]:
 
 @pytest.mark.parametrize("file", ["README.md", "app/shop/migrate.py"])
 def test_rows_are_written_to_a_member_without_an_address(ask: Ask, file: str) -> None:
-    text = (project_dir() / "support/holdfast_examples/jewelry_shop" / file).read_text()
+    text = (shipped_dir() / "support/holdfast_examples/jewelry_shop" / file).read_text()
     (columns,) = re.findall(r"CREATE TABLE [A-Z ]*probe\.ledger (\(.*?\));", text, re.DOTALL)
     made = f"CREATE TEMPORARY TABLE ledger {' '.join(columns.split())}"
     assert 'member = "its own socket"' in ask(

@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 from behave.parser import parse_file
 
-from holdfast.base.paths import project_dir
+from holdfast.base.paths import shipped_dir
 from holdfast.commands.profile_check.connection_tests import _test_website
 from holdfast.journeys import script
 from holdfast.journeys.customer import Customer
@@ -71,7 +71,7 @@ def test_wb_111_runs_once_for_each_store_that_a_website_uses() -> None:
     web = {name: {"url": f"http://{name}", "uses": used} for name, used in uses.items()}
     stores = {"postgres": {"orders": STORE, "users": STORE}, "redis": {"sessions": {"statefulset": "redis"}}}
     profile = Profile.model_validate({"promises": ["web"], "cluster": {"namespace": "x"}, "web": web, **stores})
-    feature = parse_file(str(project_dir() / "features/web/what_it_depends_on.feature"))
+    feature = parse_file(str(shipped_dir() / "features/web/what_it_depends_on.feature"))
     expanded = expand_for_targets([feature], {"team": profile})
     crashes = [
         next(step.name for step in feature.walk_scenarios()[0].steps if step.step_type == "when")

@@ -12,13 +12,13 @@ import pytest
 import yaml
 
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.base.paths import project_dir
+from holdfast.base.paths import shipped_dir
 from holdfast.profiles import load_profile
 from support.tests import forked
 from support.tests.manual.pages import blocks_of
 from support.tests.marks import marks_tests
 
-MANUAL = project_dir() / "support/docs/reference/journeys.md"
+MANUAL = shipped_dir() / "support/docs/reference/journeys.md"
 AROUND = """
 promises: [web]
 cluster: {namespace: x}

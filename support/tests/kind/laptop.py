@@ -10,7 +10,7 @@ import time
 from dataclasses import dataclass
 from pathlib import Path
 
-from holdfast.base.paths import project_dir
+from holdfast.base.paths import shipped_dir
 from support.tests.acceptance.conftest import LONGEST_S, CommandOutcome
 from support.tests.docker_host import layout
 from support.tests.docker_host.kind.node_image import NODE_IMAGE
@@ -33,10 +33,10 @@ class Laptop:
     def create(cls, user: User, home: Path) -> Laptop:
         laptop = cls(user, home)
         listing = ["git", "ls-files", "-z", "--cached", "--others", "--exclude-standard"]
-        for name in subprocess.check_output(listing, cwd=project_dir(), text=True).split("\0")[:-1]:
-            if (project_dir() / name).exists():
+        for name in subprocess.check_output(listing, cwd=shipped_dir(), text=True).split("\0")[:-1]:
+            if (shipped_dir() / name).exists():
                 (laptop.clone / name).parent.mkdir(parents=True, exist_ok=True)
-                shutil.copy2(project_dir() / name, laptop.clone / name)
+                shutil.copy2(shipped_dir() / name, laptop.clone / name)
         subprocess.run(["chown", "-R", f"{user.uid}:{user.gid}", home], check=True)
         return laptop
 

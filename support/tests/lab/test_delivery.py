@@ -13,7 +13,7 @@ import pytest
 
 from holdfast.base.catalogue import promises
 from holdfast.base.errors import Refusal
-from holdfast.base.paths import project_dir
+from holdfast.base.paths import shipped_dir
 from holdfast.base.progress import ProgressReporter
 from holdfast.clusters.base import NodeState
 from holdfast.profiles import load_profile
@@ -307,7 +307,7 @@ def test_every_sabotage_is_valid_and_names_existing_promises(system: ExampleSyst
         harmless = "-H-" in entry.id
         assert bool(entry.must_fail) is bool(entry.named_cause) is not harmless, entry.id
         usual = system.as_variant(*entry.overlays).profile(tmp_path)
-        promised = load_profile(str(project_dir() / entry.profile) if entry.profile else usual).promises
+        promised = load_profile(str(shipped_dir() / entry.profile) if entry.profile else usual).promises
         assert {promises()[promise_id].system for promise_id in entry.must_fail} <= {*promised, "suite"}, entry.id
 
 
@@ -331,7 +331,7 @@ def test_a_harmless_settings_change_restarts_every_workload_that_reads_them() ->
 
 def test_a_harmless_replica_count_is_allowed_by_the_profile() -> None:
     for system, variant in _harmless():
-        profile = load_profile(str(project_dir() / variant.profile) if variant.profile else system.name)
+        profile = load_profile(str(shipped_dir() / variant.profile) if variant.profile else system.name)
         for patch in _patches(variant):
             if patch.get("type") != "json" and "replicas" in patch["body"].get("spec", {}):
                 parts, number = profile.entries.values(), patch["body"]["spec"]["replicas"]

@@ -7,7 +7,7 @@ import yaml
 from jsonschema import Draft7Validator
 
 from holdfast.base.errors import Refusal
-from holdfast.base.paths import examples_dir, project_dir
+from holdfast.base.paths import examples_dir, shipped_dir
 from holdfast.profiles import load_profile
 from holdfast.profiles.json_schema import profile_schema
 
@@ -54,7 +54,7 @@ def test_shipped_profiles_are_valid(validator):
 
 def test_the_fragments_in_the_manual_are_valid(validator):
     checked = 0
-    for page in (project_dir() / "support/docs").rglob("*.md"):
+    for page in (shipped_dir() / "support/docs").rglob("*.md"):
         for block in re.findall(r"^```yaml\n(.*?)^```", page.read_text(), re.DOTALL | re.MULTILINE):
             if set(re.findall(r"^(\w+):", block, re.MULTILINE)) & {"web", "postgres", "redis", "limits", "stop_when"}:
                 assert [error for error in errors_in(validator, block) if error.validator != "required"] == [], page

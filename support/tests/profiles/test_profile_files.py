@@ -11,7 +11,7 @@ import pytest
 import yaml
 
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.base.paths import project_dir
+from holdfast.base.paths import shipped_dir
 from holdfast.kube.kinds import kind_of
 from holdfast.profiles import Profile, load_profile, profile_names
 from holdfast.profiles.overrides import PER_HOST_OPT_INS, Allow, Lacks
@@ -127,7 +127,7 @@ def test_a_body_is_sent_as_it_was_typed(typed: str, sent: object) -> None:
 
 @pytest.mark.parametrize("word", ["no", '"no"', "off", "false"])
 def test_a_switch_of_a_system_is_off(word: str) -> None:
-    shop = (project_dir() / "support/holdfast_examples/jewelry_shop/profile.yaml").read_text()
+    shop = (shipped_dir() / "support/holdfast_examples/jewelry_shop/profile.yaml").read_text()
     assert not loaded(shop).unmet_need("own.receipts")
     assert loaded(shop.replace("  receipts: true", f"  receipts: {word}")).unmet_need("own.receipts")
 
@@ -257,7 +257,7 @@ def test_many_entries_take_linear_time() -> None:
 
 
 def test_own_flags_use_their_defaults_and_skip_with_their_description() -> None:
-    shop = (project_dir() / "support/holdfast_examples/jewelry_shop/profile.yaml").read_text()
+    shop = (shipped_dir() / "support/holdfast_examples/jewelry_shop/profile.yaml").read_text()
     assert ("platform_api" in shop, loaded(shop).unmet_need("own.platform_api")) == (False, "")
     told = loaded(shop.replace("  receipts: true", "  receipts: false")).unmet_need("own.receipts")
     assert told.startswith("runs only where receipts are created in the background")

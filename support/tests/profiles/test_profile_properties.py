@@ -14,13 +14,13 @@ from hypothesis import strategies as st
 
 from holdfast.base import yaml_files
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.base.paths import project_dir
+from holdfast.base.paths import shipped_dir
 from holdfast.profiles import load_profile
 from holdfast.profiles.salvage import contexts_in
 
 seeded = settings(derandomize=True, database=None, deadline=None, max_examples=100)
 
-SHOP = (project_dir() / "support/holdfast_examples/jewelry_shop/profile.yaml").read_text()
+SHOP = (shipped_dir() / "support/holdfast_examples/jewelry_shop/profile.yaml").read_text()
 TEXT = st.text(st.characters(exclude_categories=["Cs"]), max_size=8)
 VALUES = st.recursive(
     st.none() | st.booleans() | st.integers() | TEXT | st.sampled_from(["no", "010", "12:30", "2027-02-30", "<<", 1.5]),

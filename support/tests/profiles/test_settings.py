@@ -9,7 +9,7 @@ import pytest
 
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.limits import Limits
-from holdfast.base.paths import project_dir
+from holdfast.base.paths import shipped_dir
 from holdfast.base.settings import settings_from
 from holdfast.profiles import known_profiles, load_profile, model
 from holdfast.profiles.website import Web
@@ -155,7 +155,7 @@ def test_unambiguous_variants_are_accepted() -> None:
 
 def test_every_key_of_a_profile_is_read_by_something() -> None:
     """By its name: as an attribute somewhere in the code, or as a need of some scenario."""
-    root = project_dir()
+    root = shipped_dir()
     code = [*(root / "steps").rglob("*.py"), *(root / "support").rglob("*.py")]
     texts = [file.read_text() for file in code if not {"tests", "reference"} & set(file.relative_to(root).parts)]
     texts += [file.read_text() for file in (root / "features").rglob("*.feature")]

@@ -9,7 +9,7 @@ import pytest
 import yaml
 from behave.configuration import setup_parser
 
-from holdfast.base.paths import project_dir
+from holdfast.base.paths import shipped_dir
 from holdfast.runner.tags import validate_tags
 from holdfast_lab import systems
 from support.tests.patience import HUNG_S
@@ -17,7 +17,7 @@ from support.tests.patience import HUNG_S
 
 @pytest.mark.process
 def test_the_script_for_uv_does_not_call_itself_when_its_folder_is_on_the_path(tmp_path: Path) -> None:
-    script = project_dir() / ".ci" / "uv"
+    script = shipped_dir() / ".ci" / "uv"
     (version,) = re.findall(r"^version=(.+)", script.read_text(), re.MULTILINE)
     own = tmp_path / f"holdfast-uv-{version}" / "bin" / "uv"
     own.parent.mkdir(parents=True)
@@ -27,7 +27,7 @@ def test_the_script_for_uv_does_not_call_itself_when_its_folder_is_on_the_path(t
 
 
 def test_the_workflow_runs_every_system_with_valid_arguments() -> None:
-    job = yaml.safe_load((project_dir() / ".github/workflows/acceptance.yml").read_text())["jobs"]["platform"]
+    job = yaml.safe_load((shipped_dir() / ".github/workflows/acceptance.yml").read_text())["jobs"]["platform"]
     assert sorted(job["strategy"]["matrix"]["system"]) == sorted(system.name for system in systems.named(systems.ALL))
     (choice,) = (step["with"]["args"] for step in job["steps"] if step.get("uses") == "./.github/actions/holdfast")
     on_request, at_night = re.findall(r"(?:&&|\|\|) '([^']+)'", choice)

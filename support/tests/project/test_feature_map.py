@@ -6,11 +6,11 @@ import re
 from dataclasses import dataclass
 
 from holdfast.base.feature_files import features_of
-from holdfast.base.paths import project_dir
+from holdfast.base.paths import shipped_dir
 from holdfast.base.topics import TOPICS
 from holdfast.profiles.systems import SYSTEMS
 
-HOME = project_dir() / "features"
+HOME = shipped_dir() / "features"
 FEATURE_LINK = re.compile(r"\[([^]]+)\]\(([^)]+\.feature)\)")
 FAULT_TAGS = {"disruptive", "destructive"}
 

@@ -14,7 +14,7 @@ import pytest
 from behave.parser import parse_feature
 
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.base.paths import project_dir
+from holdfast.base.paths import shipped_dir
 from holdfast.report import folders, report
 from holdfast.report.labels import labels_of, links_of
 from holdfast.runner import conclusion
@@ -86,7 +86,7 @@ def test_behave_settings_in_the_home_folder_are_ignored(tmp_path: Path) -> None:
     told = {
         subprocess.run(
             [sys.executable, "-c", program, *names],
-            cwd=project_dir(),
+            cwd=shipped_dir(),
             env={**os.environ, "HOME": str(home)},
             capture_output=True,
             text=True,
@@ -104,19 +104,19 @@ def test_settings_at_home_do_not_change_what_a_selection_means(tmp_path: Path) -
         "from behave.configuration import Configuration as C; print(C(['--tags=@a or @b']).tag_expression.check(['a']))"
     )
     home = {**os.environ, "HOME": str(tmp_path)}
-    assert subprocess.check_output([sys.executable, "-c", program], cwd=project_dir(), env=home) == b"True\n"
+    assert subprocess.check_output([sys.executable, "-c", program], cwd=shipped_dir(), env=home) == b"True\n"
 
 
 @pytest.mark.process
 def test_behave_runs_in_a_subfolder_of_the_checkout() -> None:
     command = [sys.executable, "-m", "behave", "--dry-run", "--no-skipped", "--tags", "@JS-101"]
-    ended = forked.run(command, cwd=project_dir() / "features")
+    ended = forked.run(command, cwd=shipped_dir() / "features")
     assert (ended.returncode, "All steps are defined." in ended.stdout) == (ExitCode.OK, True), ended.stderr
 
 
 def test_a_copied_checkout_does_not_test_with_the_code_of_the_first(tmp_path: Path) -> None:
     (tmp_path / "support/holdfast").mkdir(parents=True)
-    with pytest.raises(Refusal, match=f"belongs to another checkout, {project_dir()}"):
+    with pytest.raises(Refusal, match=f"belongs to another checkout, {shipped_dir()}"):
         require_holdfast_runner(HoldfastRunner, tmp_path)
 
 
@@ -161,7 +161,7 @@ def test_any_character_is_allowed_anywhere(tmp_path: Path) -> None:
         (tmp_path / name).write_text(body, encoding="utf-8")
     command = [sys.executable, "-m", "behave", f"--runner={RUNNER}", "-f", FORMATTER, "-o", "unused", "-f", "plain"]
     command += ["--junit", "--junit-directory", str(tmp_path), "features"]
-    environment = {**os.environ, "HOLDFAST_RUN_DIR": str(tmp_path), "PYTHONPATH": str(project_dir())}
+    environment = {**os.environ, "HOLDFAST_RUN_DIR": str(tmp_path), "PYTHONPATH": str(shipped_dir())}
     ended = forked.run(command, cwd=tmp_path, env=environment)
     assert ended.returncode == ExitCode.PROMISE_BROKEN, ended.stderr
     run = Run(ended.returncode, ended.stdout, tmp_path)

@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from holdfast.base.catalogue import document_items, promises
-from holdfast.base.paths import project_dir
+from holdfast.base.paths import shipped_dir
 from holdfast.report import catalogue_page
 from holdfast.report.catalogue_page import CatalogueRow, SabotageSummary
 from holdfast.report.proofs import Proof, read_proofs, store_proof
@@ -166,7 +166,7 @@ def test_what_the_report_says_of_the_document() -> None:
 def test_the_tests_that_prove_promises_of_the_suite_exist() -> None:
     proved = [promise.tests for promise in promises().values() if promise.tests]
     assert proved
-    assert all((project_dir() / test).exists() for test in proved)
+    assert all((shipped_dir() / test).exists() for test in proved)
 
 
 def test_every_scenario_of_the_features_counts_for_its_promises() -> None:

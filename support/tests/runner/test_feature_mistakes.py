@@ -15,7 +15,7 @@ from behave.step_registry import StepRegistry
 from holdfast.base import feature_files
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.feature_files import UnreadableFeature, read
-from holdfast.base.paths import project_dir
+from holdfast.base.paths import shipped_dir
 from holdfast.profiles.overrides import ChangedLimit
 from holdfast.report.labels import history_id_of, separate_duplicates
 from holdfast.runner import agreed_limits, vocabulary
@@ -231,7 +231,7 @@ def test_a_name_selects_by_displayed_name_or_as_a_pattern(
 def behave(folder: Path, *words: str, cwd: Path | None = None) -> tuple[int, str]:
     variables = {"HOLDFAST_RUN_DIR": str(folder), "HOLDFAST_KUBECONFIG": str(folder / "kubeconfig")}
     command = [sys.executable, "-m", "behave", "--runner=holdfast.runner.runner:HoldfastRunner", *words]
-    ended = forked.run(command, cwd=cwd or project_dir(), env=os.environ | variables)
+    ended = forked.run(command, cwd=cwd or shipped_dir(), env=os.environ | variables)
     return ended.returncode, ended.stdout + ended.stderr
 
 

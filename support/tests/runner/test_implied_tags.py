@@ -9,11 +9,11 @@ import pytest
 
 from holdfast.base import own_needs
 from holdfast.base.feature_files import UnreadableFeature, read
-from holdfast.base.paths import project_dir
+from holdfast.base.paths import shipped_dir
 from holdfast.runner.reading import selection
 from support.tests import forked
 
-SHIPPED = project_dir() / "features"
+SHIPPED = shipped_dir() / "features"
 FEATURE = """Feature: Shelves
   Scenario: Plain
     Then it is so
@@ -87,7 +87,7 @@ def test_a_file_is_checked_for_mistakes_when_only_the_table_has_the_chosen_tag(t
 @pytest.mark.parametrize(("tags", "has_it"), [("@needs.own.gold_price", True), ("not @needs.own.gold_price", False)])
 def test_plain_behave_selects_by_a_need_of_the_table(tags: str, has_it: bool) -> None:
     words = ["--dry-run", "--format=plain", f"--tags={tags}", "features/jewelry-shop/selling/background_work.feature"]
-    ended = forked.run([sys.executable, "-m", "behave", *words], project_dir())
+    ended = forked.run([sys.executable, "-m", "behave", *words], shipped_dir())
     assert ended.returncode == 0, ended.stdout + ended.stderr
     assert ("The gold price is updated exactly" in ended.stdout, "Every sale gets" in ended.stdout) == (
         has_it,

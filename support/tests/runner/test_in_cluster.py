@@ -15,7 +15,7 @@ from unittest.mock import MagicMock
 import pytest
 from hamcrest import equal_to
 
-from holdfast.base.paths import cache_dir, project_dir
+from holdfast.base.paths import cache_dir, shipped_dir
 from holdfast.base.progress import ProgressReporter
 from holdfast.base.waiting import eventually
 from holdfast.clusters import load_generator
@@ -125,7 +125,7 @@ def test_after_a_lost_pod_only_own_instances_are_waited_for(
 _HOOKS = f"""
 import os, runpy
 from unittest.mock import MagicMock
-after_step = runpy.run_path("{project_dir()}/environment.py")["after_step"]
+after_step = runpy.run_path("{shipped_dir()}/environment.py")["after_step"]
 def before_all(context):
     context.suite = MagicMock()
 def after_scenario(context, scenario):

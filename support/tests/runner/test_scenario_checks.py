@@ -14,7 +14,7 @@ from behave.parser import parse_feature
 from behave.step_registry import StepRegistry
 
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.base.paths import project_dir
+from holdfast.base.paths import shipped_dir
 from holdfast.runner import runner
 from holdfast.runner.scenario_checks import describe_undefined_steps, reject_untagged_faults
 from holdfast.scenario.injection.injector import injector
@@ -58,7 +58,7 @@ def test_an_undefined_step_is_explained_without_snippets(tmp_path: Path, words: 
     (tmp_path / "steps").mkdir()
     (tmp_path / "one.feature").write_text(TEXT)
     command = [sys.executable, "-m", "behave", "--runner=holdfast.runner.runner:HoldfastRunner", *words, "."]
-    variables = {**os.environ, "PYTHONPATH": str(project_dir())}
+    variables = {**os.environ, "PYTHONPATH": str(shipped_dir())}
     ended = forked.run(command, cwd=tmp_path, env=variables)
     assert ended.returncode == ExitCode.PROMISE_BROKEN, ended.stdout + ended.stderr
     assert "one.feature:4: this step is undefined: Given a shop\n" in ended.stdout
@@ -69,7 +69,7 @@ def test_an_undefined_step_is_explained_without_snippets(tmp_path: Path, words: 
 @pytest.mark.process
 def test_a_dry_run_reports_that_all_steps_are_defined() -> None:
     command = [sys.executable, "-m", "behave", "--dry-run", "features/jewelry-shop/operating"]
-    ended = forked.run(command, cwd=project_dir())
+    ended = forked.run(command, cwd=shipped_dir())
     assert ended.returncode == ExitCode.OK, ended.stdout + ended.stderr
     assert ended.stdout.endswith("\n\nAll steps are defined.\n")
     assert "0 failed" not in ended.stdout
@@ -124,14 +124,14 @@ def test_a_dry_run_names_a_fault_that_cannot_happen_to_its_victim(tmp_path: Path
     scenarios = [f"  @disruptive\n  Scenario: {fault}\n    When {fault}\n" for fault in faults]
     (tmp_path / "my.feature").write_text("".join(["Feature: Mine\n", *scenarios]))
     command = [sys.executable, "-m", "behave", "--dry-run", "features/web", str(tmp_path / "my.feature")]
-    ended = forked.run(command, cwd=project_dir())
+    ended = forked.run(command, cwd=shipped_dir())
     assert ended.returncode == ExitCode.USAGE, ended.stdout + ended.stderr
     first, second = ended.stderr.splitlines()
     assert f'my.feature:4: "{faults[0]}" cannot be done: ' in first
     assert "is killed without warning" in first
     assert "my.feature:7: " in second
     listing = ["--format", "holdfast.commands.step_catalogue:StepCatalogue", "-D", "about="]
-    listed = forked.run([*command, *listing], cwd=project_dir())
+    listed = forked.run([*command, *listing], cwd=shipped_dir())
     assert "an instance of the website\n        is killed without warning, runs " in listed.stdout, listed.stderr
 
 
@@ -143,5 +143,5 @@ def test_a_step_in_the_background_of_a_rule_counts_as_used(tmp_path: Path) -> No
     )
     listing = ["--format", "holdfast.commands.step_catalogue:StepCatalogue", "-D", "about=looking at pages"]
     command = [sys.executable, "-m", "behave", "--dry-run", "features/redis", str(tmp_path / "my.feature"), *listing]
-    listed = forked.run(command, cwd=project_dir())
+    listed = forked.run(command, cwd=shipped_dir())
     assert "e.g. Given customers are looking at pages" in listed.stdout, listed.stdout + listed.stderr

@@ -8,7 +8,7 @@ import sys
 
 import pytest
 
-from holdfast.base.paths import project_dir
+from holdfast.base.paths import shipped_dir
 
 pytestmark = pytest.mark.process
 
@@ -61,7 +61,7 @@ def test_only_matching_fault_targets_are_listed() -> None:
 
 def test_the_name_of_a_folder_shows_what_its_features_use() -> None:
     command = [sys.executable, "-m", "holdfast.cli", "steps", "--full", "--profile", "persys-cloud"]
-    told = subprocess.run(command, cwd=project_dir(), capture_output=True, text=True, check=True).stdout
+    told = subprocess.run(command, cwd=shipped_dir(), capture_output=True, text=True, check=True).stdout
     assert "Then the request is refused because" in told  # which is said of every system
     assert "features/jewelry-shop/" not in told
 

@@ -5,7 +5,7 @@ import shutil
 
 import pytest
 
-from holdfast.base.paths import project_dir
+from holdfast.base.paths import shipped_dir
 from holdfast.commands.init import init
 from holdfast.commands.step_listing import TYPICAL_PROFILE, print_overview
 from holdfast.runner import step_examples, vocabulary
@@ -47,7 +47,7 @@ def test_a_search_finds_synonyms_and_explains_the_step(listed):
 
 @pytest.mark.process
 def test_a_system_shows_its_own_steps_and_no_others(listed, monkeypatch):
-    monkeypatch.chdir(project_dir())
+    monkeypatch.chdir(shipped_dir())
     assert re.findall(r"^Steps of (.*)", listed("svetu"), re.MULTILINE) == ["svetu"]
 
 

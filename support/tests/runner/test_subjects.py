@@ -16,7 +16,7 @@ import pytest
 from behave.parser import parse_feature
 
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.base.paths import project_dir
+from holdfast.base.paths import shipped_dir
 from holdfast.profiles import Profile, load_profile
 from holdfast.report.labels import full_name_of, history_id_of, labels_of
 from holdfast.report.outcome import FAILED, PASSED, AllureOutcome, with_diagnosis
@@ -232,7 +232,7 @@ def test_both_runners_test_every_target_and_hide_no_failure(tmp_path: Path, runn
     ended = forked.run(
         [sys.executable, "-m", "behave", *words, "-f", "plain", "--junit", "--junit-directory", "run", "features"],
         cwd=tmp_path,
-        env={**os.environ, "PYTHONPATH": str(project_dir()), **variables},
+        env={**os.environ, "PYTHONPATH": str(shipped_dir()), **variables},
     )
     assert ended.returncode == ExitCode.PROMISE_BROKEN, ended.stdout + ended.stderr
     told = [json.loads(file.read_text()) for file in (tmp_path / "run/results").glob("*-result.json")]

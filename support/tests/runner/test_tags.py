@@ -18,7 +18,7 @@ from behave.parser import parse_feature
 from holdfast.base.catalogue import promises
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.feature_files import find_parse_errors
-from holdfast.base.paths import project_dir
+from holdfast.base.paths import shipped_dir
 from holdfast.runner import tags
 from holdfast.runner.conclusion import scenarios_by_promise
 from holdfast.runner.empty_run_guard import NothingRunGuard
@@ -134,8 +134,8 @@ def test_a_folder_without_features_is_a_finding(tmp_path: Path) -> None:
 
 
 def test_the_project_is_clean() -> None:
-    assert check_features(project_dir() / "features") == []
-    assert check_steps(project_dir() / "steps") == []
+    assert check_features(shipped_dir() / "features") == []
+    assert check_steps(shipped_dir() / "steps") == []
 
 
 # Steps for a team's own features, which no shipped feature needs.
@@ -180,7 +180,7 @@ def test_every_step_is_defined_and_every_definition_is_used() -> None:
         "-f",
         "holdfast.commands.step_catalogue:StepCatalogue",
     ]
-    ended = forked.run(command, cwd=project_dir())
+    ended = forked.run(command, cwd=shipped_dir())
     assert ended.returncode == 0, ended.stdout[-2000:]
     assert "    e.g. When " in ended.stdout
     unused = re.findall(
@@ -272,7 +272,7 @@ def test_a_selection_from_a_file_of_settings_names_the_file(tmp_path: Path, monk
 @pytest.mark.process
 def test_a_dry_run_refuses_unknown_tags_too() -> None:
     command = [sys.executable, "-m", "behave", "--dry-run", "--tags", "@JS-999"]
-    ended = forked.run(command, cwd=project_dir())
+    ended = forked.run(command, cwd=shipped_dir())
     assert ended.returncode == ExitCode.UNKNOWN_TAG
     assert "@JS-999 (in --tags) is not known" in ended.stderr
 

@@ -20,7 +20,7 @@ from behave.parser import parse_feature
 
 from holdfast.base.errors import ExitCode
 from holdfast.base.feature_files import features_of, read
-from holdfast.base.paths import project_dir, shipped_dir
+from holdfast.base.paths import shipped_dir
 from holdfast.profiles import Profile
 from holdfast.profiles.overrides import ChangedLimit
 from holdfast.runner import vocabulary
@@ -433,7 +433,7 @@ def test_every_example_is_read_as_what_it_was_made_from() -> None:
 
 
 def test_the_steps_in_the_guide_are_understood() -> None:
-    guide = (project_dir() / "support/docs/reference/scenarios.md").read_text()
+    guide = (shipped_dir() / "support/docs/reference/scenarios.md").read_text()
     lines = re.findall(r"(?m)^(?:Given|When|Then) .*", "".join(re.findall(r"(?s)```gherkin\n(.*?)```", guide)))
     for keyword in ("Given", "Then"):
         section = guide.split(f"## {keyword} steps")[1].split("##")[0]

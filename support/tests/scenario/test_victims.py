@@ -8,7 +8,7 @@ from typing import Any
 
 from holdfast.base.errors import Unknown
 from holdfast.base.feature_files import read
-from holdfast.base.paths import project_dir
+from holdfast.base.paths import shipped_dir
 from holdfast.runner.own_steps import meaning_of
 from holdfast.runner.vocabulary import all_steps_loaded, all_victims
 from holdfast.scenario.injection.victim import PACKET_FAULT_TEXT, Victim
@@ -22,7 +22,7 @@ NO_WORLD: Any = None  # nobody may touch it
 
 def happenings() -> Iterator[tuple[str, Victim, str]]:
     """Every step of a feature in which something happens to a victim: the step, the victim, and what happens."""
-    for file in sorted((project_dir() / "features").rglob("*.feature")):
+    for file in sorted((shipped_dir() / "features").rglob("*.feature")):
         feature: Any = read(file)
         for step in (step for scenario in feature.walk_scenarios() for step in scenario.steps):
             if step.step_type != "when":

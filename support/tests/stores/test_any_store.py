@@ -17,7 +17,7 @@ from holdfast.base.errors import Broken, ExitCode, Refusal
 from holdfast.base.limits import Limits
 from holdfast.base.matchers import Final
 from holdfast.base.matchers.base import mismatch
-from holdfast.base.paths import project_dir
+from holdfast.base.paths import shipped_dir
 from holdfast.base.waiting import Deadline, eventually
 from holdfast.checks import volumes
 from holdfast.clients.sql import SqlError
@@ -66,7 +66,7 @@ def test_general_features_see_the_selected_store_under_the_name_database(tmp_pat
 
 @pytest.mark.parametrize("name", ["shop-database", "shop-cache"])
 def test_the_shop_store_profiles_need_no_shop_specific_settings(name: str) -> None:
-    profile = load_profile(str(project_dir() / "support/holdfast_examples/jewelry_shop/profiles" / f"{name}.yaml"))
+    profile = load_profile(str(shipped_dir() / "support/holdfast_examples/jewelry_shop/profiles" / f"{name}.yaml"))
     (entry,) = [*profile.postgres, *profile.redis]
     assert narrow_profile(profile, entry).unmet_need("postgres.patroni" if profile.postgres else "redis.sentinel") == ""
     assert (profile.own, profile.allow.data_loss) == ({}, {})

@@ -10,7 +10,7 @@ from types import SimpleNamespace
 import pytest
 
 from holdfast.base.errors import Refusal
-from holdfast.base.paths import project_dir
+from holdfast.base.paths import shipped_dir
 from holdfast.commands.init import init
 from holdfast.commands.test.plugins import plugin_packages
 from holdfast.observer import bundle, distributions
@@ -34,7 +34,7 @@ def without_pika(monkeypatch):
 
 @pytest.mark.parametrize("key", CLIENTS)
 def test_the_extra_is_what_the_kind_requires(key):
-    project = tomllib.loads((project_dir() / "pyproject.toml").read_text())["project"]
+    project = tomllib.loads((shipped_dir() / "pyproject.toml").read_text())["project"]
     assert project["optional-dependencies"][key] == list(KINDS[key].requires)
 
 

@@ -14,7 +14,7 @@ import yaml
 from holdfast.base.catalogue import document_items, promises
 from holdfast.base.errors import Unknown
 from holdfast.base.matchers.base import mismatch
-from holdfast.base.paths import project_dir
+from holdfast.base.paths import shipped_dir
 from holdfast.observer.observer import HttpAnswer
 from holdfast_examples.bud_stack.binding import checks, reasons, sidecars
 from holdfast_examples.bud_stack.binding.accounts import rate_limits, secrecy
@@ -213,7 +213,7 @@ def test_every_promise_is_of_one_kind_and_has_a_sabotage() -> None:
     kinds = [part for part in document_items() if part.system == "bud-stack" and part.tag and not part.tag_is_fallback]
     assert sorted(promise for part in kinds for promise in part.promises) == sorted(promise_ids)
     catalogue = yaml.safe_load(
-        (project_dir() / "support/holdfast_examples/bud_stack/sabotages/catalogue.yaml").read_text()
+        (shipped_dir() / "support/holdfast_examples/bud_stack/sabotages/catalogue.yaml").read_text()
     )
     assert promise_ids - {promise for entry in catalogue for promise in entry["must_fail"]} == set()
 

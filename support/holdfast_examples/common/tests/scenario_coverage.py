@@ -6,7 +6,7 @@ from collections.abc import Collection, Iterator
 from typing import Any
 
 from holdfast.base.feature_files import features_of
-from holdfast.base.paths import examples_dir, project_dir
+from holdfast.base.paths import examples_dir, shipped_dir
 from holdfast.profiles import Profile, load_profile
 from holdfast.runner.tags import promise_ids
 
@@ -18,7 +18,7 @@ def published(system: str) -> Profile:
 
 def scenarios(system: str) -> Iterator[tuple[Any, set[str]]]:
     """Yield each of the system's scenarios and outline rows, with its tags."""
-    for _, feature in features_of(project_dir() / "features" / system):
+    for _, feature in features_of(shipped_dir() / "features" / system):
         for scenario in feature.walk_scenarios():
             yield scenario, set(map(str, scenario.effective_tags))
 

@@ -7,9 +7,9 @@ from typing import Any
 from behave import given
 from behave.runner_util import load_step_modules
 
-from holdfast.base.paths import project_dir
+from holdfast.base.paths import shipped_dir
 
-load_step_modules([str(project_dir() / "steps"), str(project_dir() / "steps/examples")])
+load_step_modules([str(shipped_dir() / "steps"), str(shipped_dir() / "steps/examples")])
 
 
 @given('a shop whose "{name}" is "{state}"')  # type: ignore[untyped-decorator]
