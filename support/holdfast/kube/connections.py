@@ -1,14 +1,13 @@
 """Connections to the API server of one context, with its credentials, TLS settings and proxy.
 
-The `kubernetes` package loads the context and sends the requests. It is given our own connection pools, because its
-support for proxies and TLS settings differs between the versions that a team may have pinned.
+The `kubernetes` package loads the context, and urllib3 sends the requests. The package's own client is not used: its
+support for deadlines, proxies and TLS settings differs between the versions that a team may have pinned.
 """
 
 from __future__ import annotations
 
 import base64
 import contextlib
-import inspect
 import json
 import os
 import re
@@ -20,14 +19,13 @@ import threading
 import warnings
 from dataclasses import dataclass, field, replace
 from pathlib import Path
-from typing import Any, cast
+from typing import Any
 from urllib.parse import quote
 
 import certifi
 import urllib3
 from kubernetes import config as kubernetes_config
-from kubernetes.client import ApiException, Configuration
-from kubernetes.client.rest import RESTClientObject
+from kubernetes.client import Configuration
 from urllib3.contrib.socks import SOCKSProxyManager
 
 from holdfast.base.errors import ExitCode, Refusal
@@ -40,22 +38,15 @@ _HEADER_NAME_CHARACTERS = "!#$&'*+^`|"  # besides those that `quote` always keep
 _MAX_CONNECTIONS = 64  # kept open at most; urllib3 warns of each one beyond it
 _LOADERS: Any = kubernetes_config  # the package has no types here
 _CERTIFICATE_KEYS = ("certificate-authority", "client-certificate", "client-key")
-# Older versions of `kubernetes` ignore a fractional timeout, and read an error's body without any deadline.
-_REST_CLIENT_HONOURS_TIMEOUTS = "_preload_content" not in inspect.signature(RESTClientObject.request).parameters
 _CONFIG_ERRORS = (_LOADERS.ConfigException, urllib3.exceptions.HTTPError, TypeError, KeyError, OSError, ValueError)
 
 
 @dataclass(frozen=True, slots=True)
 class ApiClient:
-    """The `kubernetes` package's REST client, and the headers that every request carries, such as the token."""
+    """The connection pools, and the headers that every request carries, such as the token."""
 
-    rest: Any
+    pools: urllib3.PoolManager
     headers: urllib3.HTTPHeaderDict = field(repr=False)
-
-    @property
-    def pools(self) -> urllib3.PoolManager:
-        """The urllib3 connection pools that this client uses."""
-        return cast("urllib3.PoolManager", self.rest.pool_manager)
 
     def request(
         self, method: str, url: str, headers: urllib3.HTTPHeaderDict, body: Any, within: float
@@ -64,17 +55,11 @@ class ApiClient:
         texts, headers = headers, urllib3.HTTPHeaderDict()
         for name, value in texts.items():  # the API server reads UTF-8, and http.client writes Latin-1
             headers.add(name, value.encode().decode("latin-1"))
-        if not _REST_CLIENT_HONOURS_TIMEOUTS:
-            payload = None if body is None or method in ("GET", "HEAD") else json.dumps(body)
-            timeout = urllib3.Timeout(total=within)
-            return self.pools.request(
-                method, url, body=payload, headers=headers, timeout=timeout, preload_content=False, redirect=False
-            )
-        try:
-            sent = self.rest.request(method, url, headers=headers, body=body, _request_timeout=within)
-        except ApiException as error:  # the package wraps TLS errors
-            raise ConnectionError(str(error.__context__ or error)) from error
-        return cast("urllib3.BaseHTTPResponse", sent.response)
+        payload = None if body is None or method in ("GET", "HEAD") else json.dumps(body)
+        timeout = urllib3.Timeout(total=within)
+        return self.pools.request(
+            method, url, body=payload, headers=headers, timeout=timeout, preload_content=False, redirect=False
+        )
 
 
 class ApiClients:
@@ -96,7 +81,7 @@ class ApiClients:
             if credential != self._credential:
                 client = _create_client(self._kube_context, credential)
                 if credential.certificate == self._credential.certificate:  # a new token needs no new handshakes
-                    client = replace(client, rest=self._client.rest)
+                    client = replace(client, pools=self._client.pools)
                 self._client, self._credential = client, credential
             if (mtimes := _certificate_mtimes(self._kube_context)) != self._mtimes:
                 with contextlib.suppress(Refusal):  # mid-rotation, the new certificate may lack its key
@@ -130,9 +115,7 @@ def _create_client(kube_context: KubeContext, credential: Credential) -> ApiClie
             tls = _tls_context(configuration, proxy)
             if configuration.cert_file:  # an empty password: OpenSSL would ask for one at the terminal
                 tls.load_cert_chain(configuration.cert_file, configuration.key_file, password="")
-            configuration.proxy = None  # only our pools use it
-            rest: Any = RESTClientObject(configuration)
-            rest.pool_manager = _pool_manager(configuration, tls, proxy)
+            pools = _pool_manager(configuration, tls, proxy)
             headers = _headers(kube_context.user, credential)
     except _CONFIG_ERRORS as error:
         reason = re.sub(r"//\S*@", "//", str(error).splitlines()[0]) if str(error) else type(error).__name__
@@ -141,7 +124,7 @@ def _create_client(kube_context: KubeContext, credential: Credential) -> ApiClie
         if proxy and proxy.source != KUBECONFIG_KEY:
             remedy += f" The proxy {proxy.url} comes from {proxy.source}: correct that, or add the server to NO_PROXY."
         raise Refusal(message, remedy, ExitCode.NO_PLATFORM) from error
-    return ApiClient(rest, headers)
+    return ApiClient(pools, headers)
 
 
 def _headers(user: Json, credential: Credential) -> urllib3.HTTPHeaderDict:
