@@ -20,7 +20,7 @@ from holdfast.profiles.stores import KINDS
 
 # What the agent imports, and what `Observer.ask_sql` and `ask_redis` need, which any step may call.
 # So all profiles whose stores need no extra have the same bundle, and share an observer.
-_ALWAYS = ("httpx", "h11", "h2", "python-jsonpath", "psycopg", "redis")
+_ALWAYS = ("httpx", "h11", "h2", "python-jsonpath", "psycopg", "redis", "webencodings")
 _OWN_CODE = ("__init__.py", "observer/agent/**/*.py", "plugin/__init__.py", "plugin/probe.py")
 _CHUNK_BYTES = 512 * 1024  # even in base64, below the 1 MB that a proxy in front of an API server often allows
 

@@ -6,7 +6,6 @@ Nothing here makes more than one copy of a large body. A body that would not fit
 from __future__ import annotations
 
 import codecs
-import contextlib
 import gc
 import html
 import json
@@ -14,6 +13,8 @@ import re
 import unicodedata
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Protocol
+
+import webencodings
 
 MIB = 1024 * 1024
 ASK_FOR_LESS = "request less data, such as one page of a list or a search"
@@ -25,7 +26,6 @@ _OBJECT, _ARRAY, _VALUE, _FRACTION, _KEY = 200, 90, 72, 48, 200
 _SHARED_KEYS = 32  # for each object
 _CHUNK_SIZE, _OVERLAP = 256 * 1024, 16 * 1024  # bytes that are searched at once; characters that are searched again
 
-_BOMS = {codecs.BOM_UTF8: "utf-8-sig", codecs.BOM_UTF16_LE: "utf-16", codecs.BOM_UTF16_BE: "utf-16"}
 _CHARSET = re.compile(r"""charset\s*=\s*["']?([\w-]+)""", re.IGNORECASE)
 _DECLARED = re.compile(r"""<(?:meta[^>]+charset|\?xml[^>]+encoding)\s*=\s*["']?([\w-]+)""", re.IGNORECASE)
 _DECLARED_WITHIN = 1024  # bytes, by the HTML standard
@@ -53,17 +53,17 @@ class EncodedResponse(Protocol):
         """The Content-Encoding that could not be decoded, such as "br", or an empty string."""
 
 
-def charset_of(reply: EncodedResponse) -> str:
-    """Return the body's charset, from a byte order mark, the Content-Type or the document. The default is UTF-8."""
-    if from_bom := [name for mark, name in _BOMS.items() if reply.body.startswith(mark)]:
-        return from_bom[0]
+def charset_of(reply: EncodedResponse) -> webencodings.Encoding:
+    """Return the charset that the Content-Type or the document declares. A byte order mark overrides it."""
     content_type, start = reply.headers.get("content-type", ""), reply.body[:_DECLARED_WITHIN].decode("latin-1")
     if from_header := _CHARSET.search(content_type):
-        name = codec_for_charset(from_header[1])  # servlets label JSON as Latin-1 by default
-        return "utf-8" if name == "cp1252" and "json" in content_type and _is_utf8(reply.body) else name
+        charset = charset_named(from_header[1])
+        # Servlets label JSON as Latin-1 by default.
+        is_mislabelled = charset.name == "windows-1252" and "json" in content_type and _is_utf8(reply.body)
+        return webencodings.UTF8 if is_mislabelled else charset
     declared = start.lstrip().startswith("<") and _DECLARED.search(start)
-    name = codec_for_charset(declared[1] if declared else "")
-    return "utf-8" if name.startswith("utf") else name  # what can be read as ASCII is not UTF-16
+    charset = charset_named(declared[1] if declared else "")
+    return webencodings.UTF8 if charset.name.startswith("utf") else charset  # what can be read as ASCII is not UTF-16
 
 
 def _is_utf8(body: bytes) -> bool:
@@ -77,18 +77,14 @@ def _is_utf8(body: bytes) -> bool:
     return True
 
 
-def codec_for_charset(label: str) -> str:
-    """Return the Python codec that decodes this charset as browsers do, or UTF-8 if the charset is unknown."""
-    with contextlib.suppress(LookupError, ValueError):
-        b"\xff".decode(label, "replace")  # raises for a codec that is no charset, such as zlib
-        name = codecs.lookup(label).name
-        return {"iso8859-1": "cp1252", "ascii": "cp1252", "utf-16": "utf-16-le", "utf-32": "utf-32-le"}.get(name, name)
-    return "utf-8"
+def charset_named(label: str) -> webencodings.Encoding:
+    """Return the charset that browsers use for this label, or UTF-8 if they know none."""
+    return webencodings.lookup(label) or webencodings.UTF8
 
 
 def decode_prefix(reply: EncodedResponse, length: int) -> str:
     """Decode the first `length` bytes of the body. Return an empty string if the body is still compressed."""
-    return "" if reply.coding else reply.body[:length].decode(charset_of(reply), "replace")
+    return "" if reply.coding else str(webencodings.decode(reply.body[:length], charset_of(reply))[0])
 
 
 def decode_body(reply: EncodedResponse) -> str:
@@ -150,8 +146,11 @@ def body_contains(reply: EncodedResponse, phrase: str) -> bool:
     """Return whether the body contains the phrase, ignoring HTML tags, escapes and differences in white space."""
     if phrase.isascii() and phrase.encode() in reply.body:  # saves decoding a long page
         return True
-    body, decoder = reply.body, codecs.getincrementaldecoder(charset_of(reply))("replace")
-    chunks = (decoder.decode(body[start : start + _CHUNK_SIZE]) for start in range(0, len(body), _CHUNK_SIZE))
+    body, decoder = reply.body, webencodings.IncrementalDecoder(charset_of(reply))
+    chunks = (
+        decoder.decode(body[start : start + _CHUNK_SIZE], final=start + _CHUNK_SIZE >= len(body))
+        for start in range(0, len(body), _CHUNK_SIZE)
+    )
     return not phrase or (not reply.coding and _search_chunks(chunks, phrase))
 
 

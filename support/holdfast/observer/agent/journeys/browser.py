@@ -154,12 +154,11 @@ class Browser:
             url = urljoin(urljoin(page.url, page.page.base), submission.action)
         url = url.partition("#")[0]
         fields = [(name, forms.File() if text is None else forms.with_crlf(text)) for name, text in submission.fields]
-        charset = (
-            reading.codec_for_charset(form.charset.split()[0])
-            if form.charset.strip()
-            else reading.charset_of(page.reply)
-        )
-        charset = "utf-8" if charset.startswith("utf") else charset
+        labels = form.charset.split()
+        encoding = reading.charset_named(labels[0]) if labels else reading.charset_of(page.reply)
+        # Browsers send no form in UTF-16, and Python has no codec with the other two names.
+        is_utf8 = encoding.name.startswith("utf") or encoding.name in ("replacement", "x-user-defined")
+        charset = "utf-8" if is_utf8 else encoding.codec_info.name
         action_headers = request.headers if _parse_url(url).netloc == request.url.netloc else {"accept": _ACCEPT_HTML}
         headers = {
             "referer": quote(page.url, URL_SAFE_CHARACTERS) if url.startswith(f"{origin}/") else f"{origin}/",
