@@ -56,6 +56,7 @@ PROFILES = {
     "misspelt": SITE.replace("context", "Contxt").replace("cluster", "clutser"),
     "no YAML": f"a: [\n# context: production\n{SITE}own: {{context: production}}",
     "tabs": SITE.replace("  ", "\t"),
+    "carriage returns": f"# own\n{SITE}a: [".replace("\n", "\r"),
     "curly quotes": SITE.replace("staging", "\u201cstaging\u201d"),
     "no space": SITE.replace(": staging", ":staging"),
     "older format": "system: jewelry-shop\nkube: {context: staging, namespace: shop}",
