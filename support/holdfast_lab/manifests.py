@@ -17,7 +17,6 @@ from holdfast_lab.systems import LABEL, RESTORE_LABEL, ExampleSystem
 
 MODULE = "module.yaml"  # the file name by which a kustomization includes an operator's upstream manifests
 Object = dict[str, Any]
-_LOADER = getattr(yaml, "CSafeLoader", yaml.SafeLoader)  # ten times as fast, where it is installed
 
 
 def render_system(system: ExampleSystem, kubectl: Callable[..., str]) -> list[Object]:
@@ -40,7 +39,7 @@ def render_system(system: ExampleSystem, kubectl: Callable[..., str]) -> list[Ob
 def _kustomize(system: ExampleSystem, folder: Path, kubectl: Callable[..., str]) -> list[Object]:
     """Run kustomize on a folder, add the system's labels, and add its restore namespace if it needs one."""
     text = kubectl("kustomize", "--load-restrictor=LoadRestrictionsNone", str(folder))
-    documents = [document for document in yaml.load_all(text, _LOADER) if document]
+    documents = [document for document in yaml.load_all(text, yaml.CSafeLoader) if document]
     for document in documents:
         if document["kind"] in ("Namespace", "Deployment", "StatefulSet"):
             document["metadata"].setdefault("labels", {})[LABEL] = system.name

@@ -63,11 +63,8 @@ class TooManyValues(UnreadableYaml):
     """The file has more keys and values than `MAX_VALUES`."""
 
 
-# Prefer the C loader: the Python one needs half a second per catalogue, and rejects tabs that kubectl accepts.
-_SAFE_LOADER: Any = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
-
-
-class _Loader(_SAFE_LOADER):  # type: ignore[misc]
+# The C loader: the Python one needs half a second per catalogue, and rejects tabs that kubectl accepts.
+class _Loader(yaml.CSafeLoader):
     yaml_implicit_resolvers = {  # noqa: RUF012 (PyYAML's own attribute)
         None: [(_TAG + tag, re.compile(rf"(?:{pattern})\Z")) for tag, pattern in _IMPLICIT_TYPES.items()]
     }
@@ -75,7 +72,7 @@ class _Loader(_SAFE_LOADER):  # type: ignore[misc]
 
 def read_shipped(file: Path) -> Any:
     """Parse a YAML file that comes with holdfast, as `yaml.safe_load` does, but with the faster C parser."""
-    return yaml.load(file.read_text(encoding="utf-8"), _SAFE_LOADER)  # noqa: S506
+    return yaml.load(file.read_text(encoding="utf-8"), yaml.CSafeLoader)
 
 
 def keep_parsed_value(value: Any, _text: str, _key_path: YamlKeyPath) -> Any:

@@ -20,7 +20,7 @@ from pathlib import Path
 
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.locks import exclusive_lock
-from holdfast.base.paths import cache_dir, is_checkout, shipped_dir
+from holdfast.base.paths import cache_dir, shipped_dir
 from holdfast.base.progress import ProgressReporter
 from holdfast.programs import conda
 from holdfast.programs.commands import CommandFailed, run
@@ -145,7 +145,7 @@ def _from_extra(program: Path, extra: str, progress: ProgressReporter) -> Path:
         command = _command_to_install(extra)
         with progress.step(f"fetching {program.name} with the Python extra `{extra}`", usually_s=10):
             try:
-                run([*command, "--quiet"], env={"UV_PROJECT_ENVIRONMENT": sys.prefix})
+                run([*command, "--quiet"])
             except CommandFailed as failed:
                 raise Refusal(
                     f"{program.name} could not be fetched: {failed}.",
@@ -157,13 +157,7 @@ def _from_extra(program: Path, extra: str, progress: ProgressReporter) -> Path:
 
 
 def _command_to_install(extra: str) -> list[str]:
-    """Return the command that installs one of holdfast's Python extras: with pip if that is present, or else uv.
-
-    `uv sync` is used only in the .venv of holdfast's Git checkout. Elsewhere it would replace the user's versions.
-    """
+    """Return the command that installs one of holdfast's Python extras: with pip if that is present, or else uv."""
     if importlib.util.find_spec("pip"):
         return [sys.executable, "-m", "pip", "install", *requirements(extra)]
-    if is_checkout() and Path(sys.prefix) == shipped_dir() / ".venv":
-        options = ["--project", str(shipped_dir()), "--frozen", "--no-dev", "--inexact", "--extra", extra]
-        return [*uv_command(), "sync", *options]
     return [*uv_command(), "pip", "install", f"--python={sys.executable}", *requirements(extra)]

@@ -8,12 +8,9 @@ from typing import Any
 
 import yaml
 
-# The base loaders read every value as a string, even "no". The one in C is ten times as fast.
-_LOADER = getattr(yaml, "CBaseLoader", yaml.BaseLoader)
-
 
 @cache
 def read_table(name: str) -> Any:
     """Return the content of the YAML file with this name, such as "synonyms"."""
     text = Path(__file__).with_name(f"{name}.yaml").read_text("utf-8")
-    return _LOADER(text).get_single_data()
+    return yaml.CBaseLoader(text).get_single_data()  # reads every value as a string, even "no"
