@@ -7,11 +7,12 @@ from functools import partial
 
 from holdfast.stores.postgres.restore import rules
 from holdfast.stores.postgres.restore.drill import StartedRestore
+from holdfast.stores.postgres.restore.loss import ArchivedRange
 from holdfast.stores.postgres.restore.restore_method import ArchiveState, LossWindow
 from holdfast.stores.postgres.restore.restore_monitor import RestoreMonitor
 from holdfast.verdicts.attempts import Attempt
 from holdfast.verdicts.ledger import StoredRow
-from holdfast.verdicts.restore import ArchivedRange, DurationBounds
+from holdfast.verdicts.restore import DurationBounds
 from support.tests.controls.control import Control, fake, thing
 
 _WRITES = [Attempt("direct", seq, seq, seq, seq + 0.5, "ok") for seq in range(100)]  # one a second

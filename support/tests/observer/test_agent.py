@@ -16,9 +16,9 @@ import pytest
 from holdfast.observer.agent.ledger_ids import read_note
 from holdfast.observer.agent.probes import Probe, probe_from
 from holdfast.observer.agent.result import Result
-from holdfast.observer.agent.sql import PostgresConnection, PostgresLogin, StatementTimedOut
 from holdfast.observer.plan import HttpProbe, ResponsePattern, StoreProbe, WriteProbe
 from holdfast.stores.postgres import probe as postgres_probe
+from holdfast.stores.postgres.queries import PostgresConnection, PostgresLogin, StatementTimedOut
 from holdfast.stores.postgres.writer import DirectProbeSpec
 from holdfast_examples.jewelry_shop.binding.customers import read_probe
 from support.tests.fakes.observers_fakes import CLOSED_PORT, ConnectionHandler, cut, http, run_with_server, silent

@@ -17,7 +17,7 @@ pytestmark = pytest.mark.process
 
 SIGN_IN = """
 import asyncio, sys, psycopg
-from holdfast.observer.agent.sql import PostgresConnection, PostgresLogin, StatementTimedOut
+from holdfast.stores.postgres.queries import PostgresConnection, PostgresLogin, StatementTimedOut
 
 async def story():
     connection = await PostgresConnection.open(PostgresLogin("127.0.0.1", int(sys.argv[1]), "u", "p", "d"), 5, 2)

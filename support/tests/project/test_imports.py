@@ -52,7 +52,6 @@ _MAY_NAME_STORES = {
     _FOR_MANAGERS: "is public",
     "holdfast/findings/rules.py": "a general rule has the values that fix it in the charts of stores",
     "holdfast/observer/observer.py": "sends RESP queries to the agent",
-    "holdfast/observer/agent/sql.py": "is the PostgreSQL client of the agent",
     "holdfast/observer/agent/queries.py": "keeps the short names of the queries of earlier releases",
     "holdfast/observer/bundle.py": "`Observer.ask_redis` works for any profile, so its client is always sent",
     "holdfast/scenario/guards/failover_managers.py": "lists the failover managers that are known to lose data",
@@ -245,7 +244,7 @@ def beyond_the_seam(files: Files) -> Iterator[str]:
 def _is_on_the_seam(path: Name, imported: Name) -> bool:
     """Such a store is a plugin that is shipped: nothing in the library imports it."""
     in_a_store = path.is_relative_to("holdfast/stores") and len(path.parts) > 3
-    return in_a_store and path.parts[2] not in _BEFORE_THE_SEAM and imported.is_relative_to(_SEAM)
+    return in_a_store and imported.is_relative_to(_SEAM)
 
 
 def named_examples(files: Files) -> Iterator[str]:
@@ -304,7 +303,7 @@ _BREACHES: list[tuple[Rule, str, str]] = [
     (beyond_the_seam, "holdfast/stores/toy/kind.py", "from .queries import connect"),
     (beyond_the_seam, "holdfast/stores/toy/probe.py", "from holdfast.plugin.store import Unknown"),
     (beyond_the_seam, "holdfast/stores/toy/queries.py", "from . import section"),
-    (upward_imports, "holdfast/stores/redis/new.py", "from holdfast.plugin.store import Unknown"),
+    (upward_imports, "holdfast/failover/new.py", "from holdfast.plugin.store import Unknown"),
     (named_examples, "holdfast/checks/web/new.py", "# as in hello-dd"),
     (named_examples, "holdfast/checks/web/new.py", "class ShopPage: ..."),
     (named_examples, "holdfast/runner/new.yaml", "promise: JS-503"),

@@ -8,8 +8,8 @@ from unittest.mock import AsyncMock, Mock
 import psycopg
 import pytest
 
-from holdfast.observer.agent.sql import PostgresConnection, PostgresLogin
 from holdfast.stores.postgres.probe import _MAX_PGPOOL_SESSIONS, DirectProbe, _AbandonedCommits
+from holdfast.stores.postgres.queries import PostgresConnection, PostgresLogin
 from support.tests.patience import HUNG_S
 from support.tests.stores.lab import wait_until
 from support.tests.stores.postgres_lab import writing

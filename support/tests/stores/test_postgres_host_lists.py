@@ -16,8 +16,8 @@ from holdfast.base.errors import AccessDenied, Unknown
 from holdfast.base.waiting import Deadline
 from holdfast.clients.sql import HOST_TIMEOUT_S
 from holdfast.observer.agent.probes import probe_from
-from holdfast.observer.agent.sql import PostgresConnection, PostgresLogin
 from holdfast.stores.postgres import rules, writer
+from holdfast.stores.postgres.queries import PostgresConnection, PostgresLogin
 from holdfast.stores.postgres.view import find_replica_problems, find_sync_problems
 from support.tests.discovery.test_host_lists import auto_failover
 from support.tests.discovery.trial import DiscoveryRun

@@ -21,9 +21,9 @@ from holdfast.clients.sql import SqlError
 from holdfast.failover import failures, health_checks
 from holdfast.failover.base_store import begin_writing
 from holdfast.failover.external import store as external_store
-from holdfast.observer.agent.sql import PostgresConnection, PostgresLogin
 from holdfast.scenario.world import World
 from holdfast.stores.postgres import slots
+from holdfast.stores.postgres.queries import PostgresConnection, PostgresLogin
 from support.tests.explained import raises_explained
 from support.tests.fakes.certificates import issue
 from support.tests.patience import HUNG_S

@@ -16,10 +16,11 @@ from holdfast.base.errors import Broken, Unknown
 from holdfast.clients.sql import SqlAccount, SqlClient
 from holdfast.stores.postgres.restore import freshness, rules
 from holdfast.stores.postgres.restore.judging import RestoreComparison
+from holdfast.stores.postgres.restore.loss import RestoreLoss
 from holdfast.stores.postgres.restore.restore_method import ArchiveState, LossWindow
 from holdfast.stores.postgres.restore.server import DrillServer
 from holdfast.stores.postgres.restore.table_queries import compare_tables, read_statistics
-from holdfast.verdicts.restore import DurationBounds, RestoreLoss
+from holdfast.verdicts.restore import DurationBounds
 from support.tests.stores.lab import ADDRESSES, PASSWORD
 from support.tests.stores.postgres_lab import PostgresServers
 

@@ -17,9 +17,10 @@ from holdfast.base.errors import Refusal, Unknown
 from holdfast.profiles.section import Section
 from holdfast.stores.postgres.restore import wal, writing
 from holdfast.stores.postgres.restore.drill import StartedRestore, open_restore_method, preflight_problems, risks
+from holdfast.stores.postgres.restore.loss import ArchivedRange
 from holdfast.stores.postgres.restore.restore_method import ArchiveState
 from holdfast.stores.postgres.restore.server import DrillServer
-from holdfast.verdicts.restore import ArchivedRange, DurationBounds
+from holdfast.verdicts.restore import DurationBounds
 from support.tests.explained import raises_explained
 from support.tests.stores import postgres_lab
 from support.tests.stores.lab import ADDRESSES, address, write

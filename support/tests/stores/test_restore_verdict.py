@@ -16,10 +16,11 @@ from holdfast.kube import NotFound
 from holdfast.stores.postgres.restore import cron, pods, rules, schedule, wal, writing
 from holdfast.stores.postgres.restore.drill import Drill
 from holdfast.stores.postgres.restore.judging import RestoreComparison
+from holdfast.stores.postgres.restore.loss import ArchivedRange, measure_restore_loss
 from holdfast.stores.postgres.restore.restore_method import ArchiveState, LossWindow
 from holdfast.stores.postgres.restore.server import TableContents
 from holdfast.verdicts.attempts import Attempt
-from holdfast.verdicts.restore import ArchivedRange, DurationBounds, measure_restore_loss
+from holdfast.verdicts.restore import DurationBounds
 
 # One write a second, each confirmed half a second later; the pin is taken between 100 and 101.
 WRITES = [Attempt("direct", seq, seq, seq, seq + 0.5, "ok") for seq in range(105)]

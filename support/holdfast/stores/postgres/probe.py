@@ -14,9 +14,8 @@ from typing import Any
 
 import psycopg
 
-from holdfast.observer.agent.probes import LedgerProbe
-from holdfast.observer.agent.result import Result
-from holdfast.observer.agent.sql import PostgresConnection, PostgresLogin, StatementTimedOut
+from holdfast.plugin.probe import LedgerProbe, Result
+from holdfast.stores.postgres.queries import PostgresConnection, PostgresLogin, StatementTimedOut
 
 # Column defaults record the member and the timeline, since each manager names members differently.
 _INSERT = """

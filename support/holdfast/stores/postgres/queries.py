@@ -1,16 +1,192 @@
-"""Runs single SQL statements from the observer's pod."""
+"""The PostgreSQL client of the observer's pod, and the query that runs one statement with it.
+
+Its timeouts hold against a frozen server, and it never sends a cancel request.
+"""
 
 from __future__ import annotations
 
+import asyncio
+import contextlib
+import os
+import re
+import socket
 import time
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, replace
 from typing import Any
 
 import psycopg
 
-from holdfast.observer.agent.sql import PostgresConnection, PostgresLogin, StatementTimedOut
+from holdfast.plugin.probe import Tls, authority_file, certificate_file
 
 _CONNECT_SHARE = 0.5  # of a query's timeout that connecting may use
+_ABORT_GRACE_S = 1.0  # for a task to notice that its socket was shut down, which is normally immediate
+# Servers that refuse options in the startup packet, as PgBouncer does. They get no statement_timeout: a SET would
+# stay on a pooled connection, for the application to inherit.
+_POOLERS: set[tuple[str, int]] = set()
+_NO_OPTIONS = re.compile("unsupported startup parameter|RDS Proxy currently doesn.+t support .*option")
+# What libpq puts around each host's error. It would push the later hosts out of the journal's short message.
+_BOILERPLATE = re.compile(r"connection failed: |connection to server at .*? failed: | Is the server running .*?\?")
+# Errors after which libpq tries no further host of a list. It gives no SQLSTATE for a connection that fails.
+_ENDS_HOST_LIST = re.compile(
+    "authentication failed|no password supplied|pg_hba.conf|does not exist|permission denied for|not permitted to log"
+    "|too many (clients|connections)|connection slots|server closed the connection|certificate|does not support SSL"
+    "|(FATAL|PANIC): could not "
+)
+
+
+@dataclass(frozen=True, slots=True)
+class PostgresLogin:
+    """Connection parameters."""
+
+    host: str  # or several with commas between them, of which the first that accepts writes is used
+    port: int
+    user: str
+    password: str
+    database: str
+    tls: Tls | None = None  # None: TLS where the server offers it
+
+    @classmethod
+    def from_settings(cls, settings: Mapping[str, Any]) -> PostgresLogin:
+        """Read the connection parameters from a query or a probe's spec. Raises KeyError if one is missing."""
+        user, password, database = (str(settings[name]) for name in ("user", "password", "database"))
+        return cls(str(settings["host"]), int(settings["port"]), user, password, database, settings.get("tls"))
+
+    @property
+    def has_host_list(self) -> bool:
+        """Whether `host` is a comma-separated list of several hosts."""
+        return "," in self.host
+
+
+class StatementTimedOut(Exception):
+    """The statement timed out, and may or may not have been applied."""
+
+
+class PostgresConnection:
+    """One autocommit connection, with client-side timeouts."""
+
+    def __init__(self, raw: psycopg.AsyncConnection[tuple[Any, ...]]) -> None:
+        self._raw = raw
+
+    @classmethod
+    async def open(cls, account: PostgresLogin, within: float, statement_s: float) -> PostgresConnection:
+        """Connect within `within` seconds, with a statement timeout of `statement_s`.
+
+        Raises `psycopg.Error`, OSError or TimeoutError, in which case no statement was sent.
+        """
+        if account.has_host_list:
+            return await cls._open_first_writable(account, within, statement_s)
+        return await cls._open_host(account, within, statement_s)
+
+    @classmethod
+    async def _open_first_writable(
+        cls, account: PostgresLogin, within: float, statement_s: float
+    ) -> PostgresConnection:
+        """Try the hosts in order, each for an equal share of the time, as libpq does for a read-write session.
+
+        psycopg's own loop differs: it resolves every name first, and goes on after a server has rejected the login.
+        """
+        hosts = account.host.split(",")
+        host_timeout = within / len(hosts)
+        failures = []
+        for host in hosts:
+            try:
+                return await cls._open_host(replace(account, host=host), host_timeout, statement_s, "read-write")
+            except (psycopg.OperationalError, OSError) as error:
+                message = _BOILERPLATE.sub("", " ".join(str(error).split()))
+                reason = message or f"no answer within {host_timeout:g} s"
+                failures.append(f"{host}: {reason}")
+                if _ENDS_HOST_LIST.search(reason):
+                    break
+        raise psycopg.OperationalError("; ".join(failures))
+
+    @classmethod
+    async def _open_host(
+        cls, account: PostgresLogin, within: float, statement_s: float, session_attrs: str | None = None
+    ) -> PostgresConnection:
+        """Connect to a single host. If it is a pooler that rejects the statement timeout option, connect without it."""
+        address = (account.host, account.port)
+        options = f"-c statement_timeout={int(statement_s * 1000)}"  # in ms
+        async with asyncio.timeout(within):  # libpq's own connect_timeout would make 2 s of anything shorter
+            if address not in _POOLERS:
+                try:
+                    return cls(await _connect(account, options, session_attrs))
+                except psycopg.OperationalError as error:
+                    if not _NO_OPTIONS.search(str(error)):
+                        raise
+                    _POOLERS.add(address)
+            return cls(await _connect(account, None, session_attrs))
+
+    async def ask(
+        self, statement: str, params: Sequence[Any], within: float
+    ) -> tuple[list[str], list[tuple[Any, ...]]]:
+        """Execute a statement, and return its column names and rows.
+
+        Raises `psycopg.Error`. After `within` seconds, closes the connection and raises `StatementTimedOut`.
+        """
+        task = asyncio.ensure_future(self._execute(statement, params))
+        done, _ = await asyncio.wait({task}, timeout=within)
+        if not done:
+            await self._abort_statement(task)
+            raise StatementTimedOut(f"no answer within {within:g} s")
+        return task.result()
+
+    async def _execute(self, statement: str, params: Sequence[Any]) -> tuple[list[str], list[tuple[Any, ...]]]:
+        """Execute a statement without a timeout, and return its column names and rows."""
+        # With None for the parameters, psycopg does not treat percent signs as placeholders.
+        cursor = await self._raw.execute(statement.encode(), tuple(params) or None)
+        if cursor.description is None:
+            return [], []
+        return [column.name for column in cursor.description], await cursor.fetchall()
+
+    async def _abort_statement(self, task: asyncio.Future[Any]) -> None:
+        """Shut down the socket of a pending statement.
+
+        Cancelling the task would make psycopg send a cancel request, and a commit that waits for a synchronous replica
+        then succeeds without it: the observer would break what it measures.
+        """
+        with contextlib.suppress(OSError), socket.socket(fileno=os.dup(self._raw.pgconn.socket)) as sock:
+            sock.shutdown(socket.SHUT_RDWR)
+        await asyncio.wait({task}, timeout=_ABORT_GRACE_S)
+        if task.done() and not task.cancelled():
+            task.exception()  # prevents asyncio's "never retrieved" warning
+        self.close()
+
+    def close(self) -> None:
+        """Close the connection immediately, without sending a cancel request to the server."""
+        self._raw.pgconn.finish()
+
+
+async def _connect(
+    account: PostgresLogin, options: str | None, session_attrs: str | None
+) -> psycopg.AsyncConnection[tuple[Any, ...]]:
+    """Open an autocommit connection with psycopg. The server is verified only if the account has a CA."""
+    client_certificate = certificate_file(account.tls or {}) or None
+    ca_file = authority_file(account.tls or {}) or None
+    if account.tls is None:
+        ssl_mode = "prefer"
+    elif ca_file:
+        ssl_mode = "verify-full"
+    else:
+        ssl_mode = "require"
+    return await psycopg.AsyncConnection.connect(
+        host=account.host,
+        port=account.port,
+        user=account.user,
+        password=account.password,
+        dbname=account.database,
+        autocommit=True,
+        prepare_threshold=None,
+        sslmode=ssl_mode,
+        sslrootcert=ca_file,
+        sslcert=client_certificate,
+        sslkey=client_certificate,
+        gssencmode="disable",
+        client_encoding="utf8",  # from a database in SQL_ASCII, text would come as bytes
+        application_name="holdfast-observer",
+        options=options,
+        target_session_attrs=session_attrs,
+    )
 
 
 async def sql(request: Mapping[str, Any], within: float) -> dict[str, Any]:

@@ -8,19 +8,17 @@ import re
 import time
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import replace
+from http import HTTPStatus
 from typing import Any
 
-from holdfast.observer.agent.failure import describe_network_error
-from holdfast.observer.agent.ledger_ids import KEY_TTL_S, STORE_FULL_STATUS
-from holdfast.observer.agent.names import short_name
-from holdfast.observer.agent.probes import LedgerProbe
-from holdfast.observer.agent.result import Result
+from holdfast.plugin.probe import LedgerProbe, Result, describe_network_error, short_name
 from holdfast.stores.redis.queries import ErrorReply, Login, RedisConnection
 
 HostPort = tuple[str, int]
 
 _HEAD_START_S = 0.1  # the wait before the next server is queried in parallel; a healthy one responds from memory
 _LOOKUP_TIMEOUT_S = 1.0
+_DEFAULT_TTL_S = 3600
 _MEMORY_CHECK_INTERVAL = 100  # writes between two memory checks, which add up to about 20 kB
 # The ledgers whose probes have stopped because memory is nearly full. One probe detects that for all the others,
 # since a proxy may not forward INFO.
@@ -48,7 +46,7 @@ class CacheProbe(LedgerProbe):
         self._waits_for_replica = bool(spec.get("waits", True))
         self._reuses_connections = bool(spec.get("keeps"))
         self._idle: list[RedisConnection] = []
-        self._ttl_s = int(spec.get("ttl_s", KEY_TTL_S))
+        self._ttl_s = int(spec.get("ttl_s", _DEFAULT_TTL_S))
         self._reserve_bytes = int(spec.get("reserve", 0))  # how much of `maxmemory` to leave free
         # An external host is resolved for each connection, and passed by name so that TLS can verify it.
         self._is_external = bool(spec.get("outside"))
@@ -80,7 +78,7 @@ class CacheProbe(LedgerProbe):
                 self._idle.append(connection)
             else:
                 connection.close()
-        return replace(result, status=STORE_FULL_STATUS) if full else result
+        return replace(result, status=HTTPStatus.INSUFFICIENT_STORAGE.value) if full else result
 
     def close(self) -> None:
         """Close the connections that were kept open for reuse."""

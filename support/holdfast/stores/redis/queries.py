@@ -16,8 +16,7 @@ from redis.asyncio.connection import AbstractConnection
 from redis.asyncio.retry import Retry
 from redis.backoff import NoBackoff
 
-from holdfast.observer.agent.failure import describe_network_error
-from holdfast.observer.agent.tls import Tls, client_tls_context
+from holdfast.plugin.probe import Tls, describe_network_error, tls_context
 
 _NO_PASSWORD_ERRORS = ("without any password configured", "no password is set")
 
@@ -94,8 +93,8 @@ class _SingleConnection(Connection):
 
         redis-py would create a context each time, which takes longer than a write.
         """
-        tls_context = None if self._tls is None else client_tls_context(self._tls)
-        self._reader, self._writer = await asyncio.open_connection(self.host, self.port, ssl=tls_context)
+        context = None if self._tls is None else tls_context(self._tls)
+        self._reader, self._writer = await asyncio.open_connection(self.host, self.port, ssl=context)
 
     async def send(self, *command: str) -> None:
         """Send one command without reading its reply.

@@ -30,6 +30,7 @@ from holdfast.stores.postgres.accounts import PostgresBase
 from holdfast.stores.postgres.cluster import postgres_of
 from holdfast.stores.postgres.restore import rules, wal, writing
 from holdfast.stores.postgres.restore.judging import RestoreComparison, restore_failure
+from holdfast.stores.postgres.restore.loss import ArchivedRange, measure_restore_loss
 from holdfast.stores.postgres.restore.restore_method import (
     RESTORE_METHODS,
     ArchiveState,
@@ -42,7 +43,7 @@ from holdfast.stores.postgres.restore.section import Restore
 from holdfast.stores.postgres.restore.server import DrillServer
 from holdfast.stores.postgres.restore.table_queries import TableStatistics, compare_tables, read_statistics
 from holdfast.verdicts.ledger import compare_writes
-from holdfast.verdicts.restore import ArchivedRange, DurationBounds, LimitResult, format_time_span, measure_restore_loss
+from holdfast.verdicts.restore import DurationBounds, LimitResult, format_time_span
 
 _SAMPLE_INTERVAL_S = 1.0
 _ARCHIVE_POLL_S = 3.0

@@ -17,9 +17,10 @@ from holdfast.stores.postgres.restore.freshness import (
     dates_show_recent_data,
     find_shortfalls,
 )
+from holdfast.stores.postgres.restore.loss import RestoreLoss
 from holdfast.stores.postgres.restore.restore_method import ArchiveState, LossWindow
 from holdfast.stores.postgres.restore.server import TableContents
-from holdfast.verdicts.restore import DurationBounds, RestoreLoss, format_time_span
+from holdfast.verdicts.restore import DurationBounds, format_time_span
 
 EMPTY = "The restored copy is empty"
 WHY = "Why"  # the label of the evidence for a verdict

@@ -9,8 +9,8 @@ from math import inf
 
 from holdfast.stores.postgres.accounts import PostgresBase
 from holdfast.stores.postgres.restore import wal
+from holdfast.stores.postgres.restore.loss import ArchivedRange
 from holdfast.stores.postgres.restore.restore_method import ArchiveState
-from holdfast.verdicts.restore import ArchivedRange
 
 LONGEST_S = 1500.0  # the longest write phase; the observer stops any run after half an hour
 # The longest write phase if the settings already exceed the RPO, so that only the measurement is needed.
