@@ -16,7 +16,6 @@ from behave.parser import Parser, ParserError, State
 from holdfast.base import own_needs
 from holdfast.base.feature_settings import configured_files, configured_language
 from holdfast.base.paths import feature_dirs, is_user_feature, shipped_dir, workspace_dir
-from holdfast.base.releases import upgrade_table
 from holdfast.base.text import NotUtf8, decode
 
 _NOT_UTF8 = "it is not UTF-8: save the file as UTF-8"
@@ -58,12 +57,6 @@ class _Parser(Parser):  # type: ignore[misc]
         if element and len(element.description) > previous_length:
             element.description[-1] = numbered_line = DescriptionLine(element.description[-1])
             numbered_line.line = self.line
-
-    def parse_tags(self, line: str) -> list[Any]:
-        """Parse a line of tags, and replace the tags of earlier releases with their current names."""
-        tags = super().parse_tags(line)
-        new_names = upgrade_table("tags")
-        return [type(tag)(new_names.get(tag, tag), tag.line) for tag in tags]
 
     def parse(self, text: str, filename: str) -> Any:
         """Parse a feature, and add its tags from own_needs.yaml. An unclosed doc string raises UnreadableFeature."""

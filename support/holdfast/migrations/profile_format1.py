@@ -1,4 +1,4 @@
-"""Converts a profile from format 1 (release c1a437c). The mapping of keys is in the tables of `base.releases`."""
+"""Converts a profile from format 1 (release c1a437c). The mapping of keys is in format1.yaml."""
 
 from __future__ import annotations
 
@@ -6,8 +6,8 @@ from collections.abc import Iterator
 from copy import deepcopy
 from typing import Any
 
-from holdfast.base.releases import upgrade_table
 from holdfast.base.yaml_files import YamlKeyPath
+from holdfast.migrations.format1 import upgrade_table
 
 _KINDS = ("Deployment", "StatefulSet", "DaemonSet")
 

@@ -26,7 +26,6 @@ from holdfast.base.catalogue import promise_ids_by_tag, promises
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.feature_files import features_of
 from holdfast.base.paths import is_user_feature, workspace_dir
-from holdfast.base.releases import upgrade_table
 from holdfast.base.topics import TOPICS
 from holdfast.profiles.model import STORE_NEEDS
 from holdfast.profiles.overrides import Lacks
@@ -154,7 +153,6 @@ REGISTRY: tuple[Tag, ...] = (
     ),
     *(Tag(name, "needs", meaning) for name, meaning in (_profile_needs() | _PLATFORM_NEEDS).items()),
     *needs_of_noun(DATABASE),
-    *(Tag(name, "report", f"no effect any more: {reason}") for name, reason in upgrade_table("retired_tags").items()),
 )
 
 
@@ -166,7 +164,6 @@ def _registry_of(workspace: Path) -> tuple[Tag, ...]:
 
 def find(name: str) -> Tag | None:
     """Return the definition of a tag or promise id, given without the @, or None if it is unknown."""
-    name = upgrade_table("tags").get(name, name)
     if name in promises():
         return Tag(name, "trace", promises()[name].title)
     key = name.split(".")[1] if name.startswith("needs.") and name.count(".") == 2 else ""
@@ -230,6 +227,8 @@ def require_known_tags(names: Iterable[str], origin: str, extra_tags: Collection
         close = difflib.get_close_matches(word, known, n=1, cutoff=0.5)  # similar enough to be a typo
         remedy = f"Did you mean @{close[0]}? " if close else ""
         hint = f'To keep it, declare it in pyproject.toml, below [tool.holdfast.tags]: "{word}" = "what it means".'
+        if word.startswith("needs."):
+            hint += " `holdfast upgrade` replaces outdated tags."
         raise Refusal(f"The tag @{word} ({origin}) is not known.", remedy + hint, ExitCode.UNKNOWN_TAG)
 
 
@@ -294,9 +293,6 @@ def validate_tags(
         if harmless:
             names = [word for word in names if _resembles_a_tag(word, team_tags)]
         require_known_tags(names, origin_of(expression), {*promise_ids_by_tag(), *team_tags})
-        sole_tag = expression.strip().removeprefix("@")
-        if sole_tag not in team_tags and (reason := upgrade_table("retired_tags").get(sole_tag)):
-            raise Refusal(f"@{sole_tag} selects nothing any more: {reason}.", "", ExitCode.NOTHING_RUN)
     for file, feature in parsed:
         if is_user_feature(file) and not features:
             require_known_tags(filter(_resembles_safety_tag, tags_in(feature)), file.name)
@@ -330,10 +326,10 @@ def expand_tag_aliases(config: Any) -> Any:
 def parse_selection(expressions: Sequence[str], unexpanded: Collection[str] = ()) -> Any:
     """Return behave's tag expression for these --tags values. It excludes @nightly unless they mention it.
 
-    An alias, which is a priority, a script's tag or a renamed tag, also matches the tags that it stands for, unless
-    it is among `unexpanded`.
+    An alias, which is a priority or a script's tag, also matches the tags that it stands for, unless it is among
+    `unexpanded`.
     """
-    aliases = dict(promise_ids_by_tag()) | {old: [new] for old, new in upgrade_table("tags").items()}
+    aliases = promise_ids_by_tag()
 
     def expand_alias(match: re.Match[str]) -> str:
         name = match[0].removeprefix("@")

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 
 from holdfast.base.catalogue import document_items
-from holdfast.base.releases import upgrade_table
 from holdfast.profiles.stores import CACHE, DATABASE, KINDS, QUEUE
 from holdfast.runner.tags import REGISTRY, Tag, needs_of_kind, needs_of_noun
 from support.tests.reference import markdown
@@ -138,8 +137,8 @@ def _blocks() -> Iterator[str]:
 
 
 def _family(family: str) -> list[Tag]:
-    """Return the tags of a family, without retired ones and those of plugins from outside this repository."""
-    hidden = {*upgrade_table("retired_tags"), *(f"needs.{key}" for key in KINDS if key not in STORES)}
+    """Return the tags of a family, without those of plugins from outside this repository."""
+    hidden = {f"needs.{key}" for key in KINDS if key not in STORES}
     return [tag for tag in REGISTRY if tag.family == family and tag.name not in hidden]
 
 

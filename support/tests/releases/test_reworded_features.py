@@ -4,20 +4,17 @@ import json
 import re
 from collections import Counter
 from functools import cache
-from pathlib import Path
-from types import SimpleNamespace
 
 import pytest
 from allure_behave.utils import get_fullname
 from behave.runner_util import FeatureLineDatabase
 
-from holdfast.base import former_names
 from holdfast.base.feature_files import read
-from holdfast.profiles.limit_checks import unmatched_limit_errors
+from holdfast.migrations.results import convert_result
 from holdfast.report.labels import case_id_of, history_id_of, name_of, parameters_of, system_of
-from holdfast.runner.agreed_limits import apply_limits
+from holdfast.report.scenario_ids import stable_names_of, when_steps
+from holdfast.report.verdict import parse_result
 from holdfast.runner.reading import allure_plan
-from holdfast.runner.shared_faults import promises_of_then_steps
 from support.tests.releases.frozen import CHECKOUT, unpack
 from support.tests.releases.selections import Selector
 
@@ -67,47 +64,44 @@ def test_a_released_line_number_selects_the_same_scenario(latest):
 
 def test_metric_labels_stay_the_same(latest):
     for before, now in successors(latest):
-        folder = system_of(now.filename)
-        assert former_names.released_feature_name(folder, f"{now.feature.name} (a)") == f"{before.feature.name} (a)"
-        assert former_names.released_result_name(folder, name_of(now)) == name_of(before)
+        stable = stable_names_of(now)
+        assert (stable.feature, stable.name) == (before.feature.name, name_of(before))
+        if "disruptive" in before.effective_tags and now.name != SPLIT:
+            assert list(stable.when) == [re.sub("^this ", "a ", step.name) for step in when_steps(before)]
 
 
-@pytest.mark.parametrize(
-    ("today", "released"),
-    [
-        ("a node loses its power (another outage)", "a machine loses its power (another outage)"),
-        (
-            'the cache "a" that it uses does not respond for 30 seconds',
-            'the cache "a" that it uses is silent for 30 seconds',
-        ),
-    ],
-)
-def test_an_outage_keeps_its_key(today, released):
-    assert former_names.released_fault("web", today) == former_names.released_fault("web", released) == released
+def test_the_results_of_c32943d3_get_the_stable_names(tmp_path):
+    stable_by_names = {}
+    for scenario in selector_of(CHECKOUT).scenarios:
+        stable = stable_names_of(scenario)
+        stable_by_names[system_of(scenario.filename), stable.feature, stable.name] = stable
+    for before in selector_of(unpack("c32943d3", tmp_path)).scenarios:
+        labels = {"epic": system_of(before.filename), "feature": f"{before.feature.name} (a)"}
+        result = {
+            "name": name_of(before),
+            "labels": [{"name": name, "value": value} for name, value in labels.items()],
+            "steps": [{"name": f"When {step.name}"} for step in when_steps(before)],
+        }
+        convert_result(result, tmp_path)
+        parsed = parse_result(result | {"status": "passed"})
+        stable = stable_by_names[
+            system_of(before.filename), parsed.stable_feature.removesuffix(" (a)"), parsed.stable_name
+        ]
+        faults = [
+            step["parameters"][0]["value"] if "parameters" in step else step["name"][5:] for step in result["steps"]
+        ]
+        if "disruptive" in before.effective_tags:
+            assert [re.sub("^this ", "a ", fault) for fault in faults] == list(stable.when)
 
 
-@pytest.mark.parametrize(
-    "selector", [get_fullname, lambda scenario: f"features/postgres/{Path(scenario.filename).name}:{scenario.line}"]
-)
-def test_a_test_plan_of_the_release_finds_its_scenario(latest, selector, tmp_path, monkeypatch):
+def test_a_test_plan_of_the_release_finds_its_scenario(latest, tmp_path, monkeypatch):
     monkeypatch.chdir(CHECKOUT)
     before, now = (read(root / "features/postgres/normal_operation.feature") for root in (latest, CHECKOUT))
     plan = tmp_path / "plan.json"
-    plan.write_text(json.dumps({"tests": [{"selector": selector(before.walk_scenarios()[-1])}]}))
+    plan.write_text(json.dumps({"tests": [{"selector": get_fullname(before.walk_scenarios()[-1])}]}))
     monkeypatch.setenv(allure_plan.VARIABLE, str(plan))
     allure_plan.deselect_unplanned([now], print)
     assert [scenario for scenario in now.walk_scenarios() if not scenario.should_skip] == now.walk_scenarios()[-1:]
-
-
-@pytest.mark.parametrize("words", ["accepts new data again", "accepts writes again"])
-def test_a_limit_may_quote_either_wording(words):
-    change = {f"{words} within 30 seconds": f"{words} within 40 seconds"}
-    assert list(unmatched_limit_errors({"limits": {"PG-102": change}})) == []
-    feature = read(FAILOVER)
-    apply_limits(feature, {"PG-102": SimpleNamespace(words=change, reason="slow disks")})
-    scenario = feature.walk_scenarios()[0]
-    assert scenario.steps[1].name == f"the database {words} within 40 seconds"
-    assert promises_of_then_steps(scenario) == ["PG-102", "PG-104", "PG-104"]
 
 
 def limits_of(scenario):

@@ -11,10 +11,11 @@ import pytest
 from holdfast import cli
 from holdfast.base.errors import ExitCode
 from holdfast.base.feature_files import read
-from holdfast.base.releases import upgrade_table
 from holdfast.commands.upgrade import upgrade
+from holdfast.migrations.format1 import upgrade_table
 from holdfast.profiles import load_profile
-from support.tests.releases.frozen import CHECKOUT, python
+from holdfast.runner.tags import require_known_tags
+from support.tests.releases.frozen import CHECKOUT, known, python
 
 OLD = """\
 # Grüße: "all sources are asked who leads the database" @needs.fences
@@ -122,6 +123,15 @@ def test_a_feature_keeps_its_encoding_comments_and_a_backup(tmp_path: Path, mark
     assert file.stat().st_mode & 0o777 == 0o640
 
 
+def test_every_tag_of_c1a437c_is_known_after_the_upgrade(first: Path) -> None:
+    old_tags = [f"@{tag}" for tag in known(first)["tags"]]
+    (file := first / "a.feature").write_text(f"{' '.join(old_tags)}\nFeature: A\n  Scenario: B\n")
+    said = upgraded(file)[1]
+    new_tags = read(file).tags
+    require_known_tags(new_tags, file.name)
+    assert len(new_tags) + said.count(" is removed: ") == len(old_tags)
+
+
 def test_an_outline_stays_when_one_row_has_no_successor(tmp_path: Path) -> None:
     (file := tmp_path / "a.feature").write_text(OLD + "      | is deleted | |\n")
     code, said = upgraded(file)
@@ -144,7 +154,7 @@ def test_a_rewritten_profile_means_the_same_and_keeps_its_comments(
 
 def test_unreadable_files_are_named_and_the_others_upgraded(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     (tmp_path / "holdfast.yaml").touch()
-    broken = {"a.feature": b"Scenario: \xff", "b.yaml": b"kube: [", "c.py": b"from support import ("}
+    broken = {"a.feature": b"Scenario: \xff", "b.yaml": b"kube: ["}
     for name, data in {**broken, "d.feature": OLD.encode(), "chart.yaml": b"a: {{ b }}"}.items():
         (tmp_path / name).write_bytes(data)
     assert cli.main(["upgrade"]) == ExitCode.USAGE

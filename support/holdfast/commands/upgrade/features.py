@@ -10,7 +10,7 @@ from typing import Any
 
 from holdfast.base.feature_files import UnreadableFeature, read
 from holdfast.base.feature_settings import configured_language
-from holdfast.base.releases import upgrade_table
+from holdfast.migrations.format1 import upgrade_table
 from holdfast.runner.reading.spelling import spelling_variants
 
 _CELL_SEPARATOR = re.compile(r"(?<!\\)\|")
@@ -43,7 +43,8 @@ def rewrite(file: Path, lines: list[str]) -> Iterator[tuple[int, str, bool]]:
                 pattern = rf"@{re.escape(old)}(?![^\s@])"
                 lines[tag.line - 1] = re.sub(pattern, f"@{upgrade_table('tags')[old]}", lines[tag.line - 1])
             if reason := upgrade_table("retired_tags").get(tag):
-                yield tag.line, f"@{tag} has no effect any more: {reason}.", False
+                lines[tag.line - 1] = re.sub(rf"@{re.escape(tag)}(?![^\s@]) ?", "", lines[tag.line - 1])
+                yield tag.line, f"@{tag} is removed: {reason}.", False
         for step in getattr(holder, "steps", ()):
             if not _rewrite_step(step, rows, lines, "And" if feature.language == "en" else step.keyword):
                 yield from _suggest_steps(step)

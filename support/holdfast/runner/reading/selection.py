@@ -17,7 +17,6 @@ from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.feature_files import UnreadableFeature, features_of, read_cached, read_unicode_text
 from holdfast.base.feature_settings import use_language
 from holdfast.base.paths import workspace_dir
-from holdfast.base.releases import moved_feature_hint
 from holdfast.runner import workspace
 from holdfast.runner.reading import allure_plan, behave_settings, mistakes, names, tag_syntax, unrequested_faults
 from holdfast.runner.tags import expand_tag_aliases, tag_names_in_expressions, tags_in, validate_tags
@@ -168,7 +167,7 @@ def _collect_locations(paths: Sequence[str]) -> list[Any]:
     try:
         return list(collect_feature_locations(paths))
     except (FileNotFoundError, InvalidFilenameError, InvalidFileLocationError) as error:
-        remedy = f"{moved_feature_hint(str(error))}Name a .feature file or a folder, relative to {Path.cwd()}."
+        remedy = f"Name a .feature file or a folder, relative to {Path.cwd()}."
         raise Refusal(f"There is no feature at {error}.", remedy, ExitCode.USAGE) from error
 
 

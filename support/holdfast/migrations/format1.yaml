@@ -1,4 +1,4 @@
-# Maps release c1a437c (format 1), which supported only this system, to the current one. Read by holdfast/base/releases.py.
+# Maps release c1a437c (format 1), which supported only the jewelry shop, to the current one.
 
 # Old tag -> today's.
 tags:
@@ -11,7 +11,7 @@ tags:
   needs.export: needs.own.export
   needs.web_sign_in: needs.own.web_sign_in
 
-# Tags that are still accepted but have no effect -> why.
+# Tags that have no successor -> why.
 retired_tags:
   JS-1201: the verdict is checked by holdfast's own tests, not by a scenario
   JS-1202: a diagnosis is attached to every red scenario
@@ -19,27 +19,6 @@ retired_tags:
   needs.database_read: *capability
   needs.direct_writes: *capability
   needs.config_patch: *capability
-
-# Old feature file -> the files that have its scenarios.
-features:
-  features/jewelry-shop/automatic_cache_failover.feature: features/jewelry-shop/surviving/automatic_cache_failover.feature
-  features/jewelry-shop/automatic_database_failover.feature: features/jewelry-shop/surviving/automatic_database_failover.feature
-  features/jewelry-shop/background_work.feature: features/jewelry-shop/selling/background_work.feature
-  features/jewelry-shop/budget_and_configuration.feature: features/jewelry-shop/operating/resource_limits_and_settings.feature
-  features/jewelry-shop/capacity_on_demand.feature: features/jewelry-shop/surviving/capacity_on_demand.feature
-  features/jewelry-shop/complete_shop_journey.feature: features/jewelry-shop/selling/complete_shop_journey.feature
-  features/jewelry-shop/durable_data.feature: features/jewelry-shop/surviving/automatic_cache_failover.feature and features/jewelry-shop/operating/protected_data.feature
-  features/jewelry-shop/health_and_monitoring.feature: features/jewelry-shop/operating/health_and_monitoring.feature
-  features/jewelry-shop/lost_database_machine.feature: features/jewelry-shop/surviving/lost_database_machine.feature
-  features/jewelry-shop/money_and_stock_integrity.feature: features/jewelry-shop/selling/money_and_stock_integrity.feature
-  features/jewelry-shop/network_fences.feature: features/jewelry-shop/operating/protected_data.feature
-  features/jewelry-shop/platform_readiness.feature: features/jewelry-shop/operating/platform_readiness.feature
-  features/jewelry-shop/public_entrance.feature: features/jewelry-shop/selling/public_entrance.feature
-  features/jewelry-shop/recovery_without_hands.feature: features/jewelry-shop/surviving/automatic_recovery.feature
-  features/jewelry-shop/releases.feature: features/jewelry-shop/surviving/releases.feature
-  features/jewelry-shop/self_healing_application.feature: features/jewelry-shop/surviving/self_healing_application.feature
-  features/jewelry-shop/sign_in.feature: features/jewelry-shop/selling/sign_in.feature
-  features/jewelry-shop/tenant_isolation.feature: features/jewelry-shop/selling/tenant_isolation.feature
 
 # The values that a profile of format 1 implied.
 profile_base:
