@@ -5,7 +5,6 @@ List them with: kubectl -n holdfast get configmaps -l holdfast.dev/intent -o yam
 
 from __future__ import annotations
 
-import contextlib
 import json
 from collections.abc import Sequence
 from dataclasses import asdict, dataclass, field
@@ -14,16 +13,14 @@ from typing import Any
 from holdfast.faults.janitor_agent import removing, restoring
 from holdfast.kube import Json
 from holdfast.kube.client import Cluster
-from holdfast.kube.errors import Conflict, NotFound
+from holdfast.kube.errors import Conflict
 from holdfast.kube.kinds import kind_of
 from holdfast.kube.lookups import find
 from holdfast.kube.owned import delete_owned
-from holdfast.migrations.cluster_objects import UNVERSIONED_JANITOR
 from holdfast.observer.install import NAMESPACE
 
 INTENT = "holdfast.dev/intent"
 RUN = "holdfast.dev/run"
-LABELS = INTENT  # a selector that matches any value of the label
 
 
 @dataclass(frozen=True, slots=True)
@@ -124,8 +121,7 @@ class ByDeletion:
     namespace: str
     labels: str
     marks: Sequence[str] = field(default=(), kw_only=True)  # values that occur only in the spec of a defective pod
-    # A selector that overrides `labels`. Earlier releases ignore `marks`, and delete every pod that `labels` selects.
-    among: str = field(default="", kw_only=True)
+    among: str = field(default="", kw_only=True)  # overrides `labels`, for defective pods that have no label
 
     def pods(self, cluster: Cluster) -> list[Json]:
         """List the defective pods that the fault has created."""
@@ -176,9 +172,7 @@ class ByRemoval:
 
     def data(self) -> Json:
         """Return this revert step as it is stored in the fault's record."""
-        # Earlier releases drop an intent whose remedy they do not know. They keep one that waits for a missing pod.
-        waiting = InContainer(self.namespace, "copy-for-a-newer-holdfast", "", "none", ["true"])
-        return waiting.data() | {"removal": asdict(self)}
+        return {"by": "removal", "removal": asdict(self)}
 
 
 @dataclass(frozen=True, slots=True)
@@ -246,12 +240,7 @@ def is_in_other_namespace(intent: Intent, run: str, namespace: str) -> bool:
 
 def write(cluster: Cluster, intent: Intent) -> None:
     """Create the ConfigMap that records a fault. The fault must not be injected if this raises."""
-    body = intent.body()
-    with contextlib.suppress(NotFound):
-        # An earlier release's janitor takes every intent with the value "true", and would revert it a second time.
-        cluster.get("deployments", UNVERSIONED_JANITOR, NAMESPACE)
-        body["metadata"]["labels"][INTENT] = "own-janitor"
-    cluster.create("configmaps", body, NAMESPACE)
+    cluster.create("configmaps", intent.body(), NAMESPACE)
 
 
 def postpone(cluster: Cluster, intent: Intent, seconds: float) -> None:
@@ -266,7 +255,7 @@ def remove(cluster: Cluster, name: str) -> None:
 
 def read_all(cluster: Cluster) -> list[Intent]:
     """Return the records of all active faults, of any run."""
-    return [_parse_intent(body) for body in cluster.list("configmaps", NAMESPACE, labels=LABELS)]
+    return [_parse_intent(body) for body in cluster.list("configmaps", NAMESPACE, labels=INTENT)]
 
 
 def _parse_intent(config_map: Json) -> Intent:

@@ -16,6 +16,7 @@ from holdfast.kube.errors import ApiError, Forbidden
 from holdfast.kube.kinds import kind_of
 from holdfast.kube.owned import apply_owned
 from holdfast.kube.rbac import Permission
+from holdfast.migrations import cluster_objects
 from holdfast.observer.install import MANAGED, NAMESPACE, NotInstalled
 from holdfast.observer.instances import SharedWorkload
 from holdfast.observer.placement import CONTROL_PLANE, Placement
@@ -45,8 +46,10 @@ def ensure(
     With `node_faults`, it may also read nodes. `rollout_kinds` lists the workload kinds that may be rolled out.
 
     Return the name of its Deployment. Raise NotInstalled if it does not become ready, Skipped if admission control
-    denies it, and ApiError if another request fails.
+    denies it, Refusal if an incompatible janitor is installed, and ApiError if another request fails.
     """
+    if SharedWorkload(cluster, WORKLOAD.kind, cluster_objects.UNVERSIONED_JANITOR).read():
+        raise cluster_objects.unversioned_janitor_refusal(NAMESPACE)
     name = WORKLOAD.name_for(source)
 
     def has_active_faults() -> bool:  # an unready janitor may recover, and must then revert them

@@ -11,7 +11,6 @@ from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.kube import Json
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import ApiError, Conflict, NotFound
-from holdfast.migrations.cluster_objects import UNVERSIONED_JANITOR
 from holdfast.observer.install import JANITOR, NAMESPACE, USER_ANNOTATION_PREFIX
 
 LABEL = "holdfast.dev/run-lease"
@@ -35,7 +34,7 @@ class RunLease:
         self._released = threading.Event()
         self._thread: threading.Thread | None = None
 
-    def acquire(self, janitor: str = UNVERSIONED_JANITOR, namespace: str = "") -> None:
+    def acquire(self, janitor: str, namespace: str = "") -> None:
         """Create the run's Lease and renew it in the background. Raise Refusal if another run is active.
 
         The Lease names the `janitor` that reverts the run's faults, and each `namespace` that they hit.
@@ -156,7 +155,7 @@ class RunLease:
 
 def janitor_of(lease: Json) -> str:
     """Return the name of the janitor Deployment that is responsible for the run with this Lease."""
-    return str((lease["metadata"].get("annotations") or {}).get(JANITOR, UNVERSIONED_JANITOR))
+    return str(lease["metadata"]["annotations"][JANITOR])
 
 
 def stop_runs(cluster: Cluster, only: Collection[str] | None = None) -> list[str]:

@@ -8,6 +8,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
+from holdfast.base.errors import Refusal, unsafe_target
+
 UNVERSIONED_JANITOR = "janitor"
 UNVERSIONED_OBSERVER = "observer"
 # The (kind, name) of each agent's objects, with its workload first.
@@ -25,6 +27,19 @@ SHARED_ROLE_NAME = "holdfast-suite"
 
 # Completes a message about one of these agents, or about a run that uses them.
 ORIGIN = "of an earlier release"
+
+
+def unversioned_janitor_refusal(namespace: str) -> Refusal:
+    """Return the error that stops a run's faults while the unversioned janitor is installed in `namespace`.
+
+    That janitor takes every fault record, and deletes one whose revert steps it does not know. The versioned janitors
+    of all releases read today's records.
+    """
+    return unsafe_target(
+        f"The janitor {ORIGIN} is installed (Deployment {namespace}/{UNVERSIONED_JANITOR}). "
+        "It could discard the record of a fault without reverting it, so no fault is injected.",
+        "Upgrade every team that runs holdfast in this cluster, and then remove it with `holdfast uninstall`.",
+    )
 
 
 def is_unmarked_janitor_account(kind: str, metadata: Mapping[str, Any]) -> bool:

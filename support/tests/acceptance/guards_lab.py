@@ -14,7 +14,7 @@ from holdfast.faults.intents import ByPlatform, Intent
 from holdfast.faults.lease import LABEL
 from holdfast.kube import Cluster, NotFound
 from holdfast.kube.workloads import is_ready
-from holdfast.observer.install import NAMESPACE
+from holdfast.observer.install import JANITOR, NAMESPACE
 from holdfast.profiles.observer import OWN_IMAGE
 from support.tests.acceptance.accounts import without_permission
 
@@ -85,7 +85,7 @@ def stateful_set(name: str) -> Json:
 
 def create_run_lease(cluster: Cluster) -> None:
     """Create the run's Lease, as holdfast does."""
-    metadata = {"name": f"run-{RUN}", "labels": {LABEL: "true"}}
+    metadata = {"name": f"run-{RUN}", "labels": {LABEL: "true"}, "annotations": {JANITOR: "janitor"}}
     cluster.create("leases", {"apiVersion": "coordination.k8s.io/v1", "kind": "Lease", "metadata": metadata}, NAMESPACE)
 
 

@@ -46,7 +46,7 @@ def cluster():
         LAB,
     )
     lease = RunLease(admin, RUN)
-    lease.acquire()
+    lease.acquire(janitor="")  # any janitor may take over
     yield admin
     halt(admin, MagicMock(), [intent for intent in intents.read_all(admin) if intent.run == RUN])
     lease.release()

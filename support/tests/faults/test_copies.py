@@ -17,7 +17,6 @@ from holdfast.faults.base import FaultRunner
 from holdfast.faults.copies import COPY, RESTORES, RestoredCopyFault, isolation
 from holdfast.faults.guards import Guards
 from holdfast.faults.janitor_agent.polling import Janitor
-from holdfast.faults.janitor_agent.reverting import Reverter
 from holdfast.faults.proof import FaultFailed
 from holdfast.kube.errors import NotFound, error_for
 from support.tests.explained import raises_explained
@@ -233,7 +232,7 @@ def test_an_operators_leftover_pvc_is_reported_and_not_deleted(api: Api) -> None
 def test_the_janitor_deletes_the_copy_and_its_network_policy_last(api: Api) -> None:
     before = {*api.objects}
     made(api, runner(api))
-    janitor, api.stuck = Janitor(JanitorsApi(api), "holdfast", log=lambda _: None), {"pods"}  # type: ignore[arg-type]
+    janitor, api.stuck = Janitor(JanitorsApi(api), "holdfast", log=lambda _: None, name="one"), {"pods"}  # type: ignore[arg-type]
     for _ in range(3):
         janitor.poll()
     assert api.get("networkpolicies", isolation.NAME, PLACE)["metadata"]["labels"] == COPY
@@ -253,13 +252,3 @@ def test_halt_deletes_the_copy_but_not_a_foreign_object_with_the_same_name(
     assert "deleted the restored copy from shop-restore" in halting.halt(api.cluster(), MagicMock())[0]
     left = [resource["metadata"]["name"] for (path, _), resource in api.objects.items() if f"/{PLACE}/" in path]
     assert sorted(left) == ["archive-db-0", theirs["metadata"]["name"]]
-
-
-def test_a_janitor_that_knows_no_copies_keeps_the_record(api: Api) -> None:
-    made(api, runner(api))
-    [intent] = api.cluster().list("configmaps", "holdfast")
-    intent["data"]["revert"] = intent["data"]["revert"].replace('"removal"', '"unheard-of"')
-    earlier, log = MagicMock(**{"get.return_value": None}), list[str]()
-    Reverter(earlier, "holdfast", log.append).revert(intent, "its run has died", 0.0, node_status_current=True)
-    assert "will be tried again: the pod copy-for-a-newer-holdfast is missing" in log[0]
-    earlier.delete.assert_not_called()

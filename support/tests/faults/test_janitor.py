@@ -50,6 +50,8 @@ class FakeApi:
         time = START + timedelta(seconds=self.seconds)
         if path.endswith("configmaps"):
             return list(self.intents.values()), time
+        if "role=janitor" in labels:
+            return [], time
         if path.endswith("pods"):
             ready = {name: [{"type": "Ready", "status": str(told)}] for name, told in self.observers.items()}
             metadata = {name: {"name": name, "uid": f"uid-of-{name}"} for name in ready}
@@ -93,7 +95,7 @@ class World:
         self.log: list[str] = []
         self.alive = True
         self.api.leases["run-a"] = 0
-        self.janitor = Janitor(self.api, "holdfast", now=lambda: self.api.seconds, log=self.log.append)
+        self.janitor = Janitor(self.api, "holdfast", now=lambda: self.api.seconds, log=self.log.append, name="one")
 
     def let_pass(self, seconds: float) -> None:
         for _ in range(int(seconds / 2)):
@@ -370,7 +372,7 @@ def test_a_run_gets_time_to_renew_its_lease_after_an_outage_of_the_api_server(mo
 
     api = FakeApi()
     api.leases["run-a"] = 1
-    janitor = Janitor(api, "holdfast", lambda: api.seconds, lambda _: None)
+    janitor = Janitor(api, "holdfast", lambda: api.seconds, lambda _: None, name="one")
     janitor.poll()
     api.seconds = 60.0
     with monkeypatch.context() as outage:

@@ -81,7 +81,7 @@ def test_the_janitor_is_ready_only_after_a_recent_successful_poll(account: Path,
     readiness = Readiness(lambda: clock[0])
     threading.Thread(target=readiness.serve, args=(listening,), daemon=True).start()
     with running_http_server(Api, TLS) as port:
-        polling_janitor = Janitor(HttpApi(f"https://127.0.0.1:{port}", account), "holdfast")
+        polling_janitor = Janitor(HttpApi(f"https://127.0.0.1:{port}", account), "holdfast", name="one")
         assert readiness_status(listening) == 503
         readiness.poll(polling_janitor)
         assert readiness_status(listening) == 200

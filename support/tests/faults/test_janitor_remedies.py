@@ -47,7 +47,7 @@ class Api(FakeApi):
 
 def look(api: Api) -> str:
     log: list[str] = []
-    Janitor(api, "holdfast", log=log.append).poll()
+    Janitor(api, "holdfast", log=log.append, name="one").poll()
     return "\n".join(log)
 
 

@@ -18,7 +18,7 @@ from support.tests.fakes.nodes_fake import READY
 from support.tests.faults.test_janitor import RESUME, FakeApi
 from support.tests.faults.test_janitor_remedies import dead_run, look, unreaching  # noqa: F401 (a fixture)
 
-OLD, FIRST, SECOND = "janitor", "holdfast-janitor-1", "holdfast-janitor-2"
+FIRST, SECOND = "holdfast-janitor-1", "holdfast-janitor-2"
 
 
 class Shared(FakeApi):
@@ -30,45 +30,35 @@ class Shared(FakeApi):
 
     def list(self, path: str, labels: str) -> tuple[list[dict[str, Any]], datetime]:
         found, time = super().list(path, labels)
-        if labels == "holdfast.dev/role=janitor":
-            labelled = [{} if name == OLD else {"holdfast.dev/instance": name} for name in self.ready]
+        if "role=janitor" in labels:
+            labelled = [{"holdfast.dev/instance": name} for name in self.ready]
             return [{"metadata": {"labels": pod_labels}, "status": READY} for pod_labels in labelled], time
-        for lease in found if path.endswith("leases") and self.named != OLD else ():
+        for lease in found if path.endswith("leases") and self.named else ():
             lease["metadata"]["annotations"] = {"holdfast.dev/janitor": self.named}
         return self.records if "leftovers" in labels else found, time
 
 
 def after_death(api: Shared, name: str) -> list[str]:
     log: list[str] = []
-    janitor = Janitor(api, "holdfast", lambda: api.seconds, log.append, name)
+    janitor = Janitor(api, "holdfast", lambda: api.seconds, log.append, name=name)
     for api.seconds in (0.0, LEASE_TIMEOUT_S, LEASE_TIMEOUT_S + 1):
         janitor.poll()
     return log
 
 
 @pytest.mark.parametrize(
-    ("ready", "named", "label", "acting"),
-    [
-        ([OLD, FIRST, SECOND], SECOND, "own-janitor", [SECOND]),
-        ([OLD, FIRST, SECOND], OLD, "true", []),
-        ([FIRST, SECOND], OLD, "true", [FIRST]),
-        ([FIRST, SECOND], "holdfast-janitor-gone", "true", [FIRST]),
-        ([OLD, FIRST, SECOND], None, "true", []),
-        ([OLD, FIRST, SECOND], None, "own-janitor", [FIRST]),
-    ],
-    ids=["its own", "an earlier one's", "whose has gone", "whose is down", "no Lease, seen by all", "no Lease, hidden"],
+    ("named", "acting"),
+    [(SECOND, SECOND), ("holdfast-janitor-gone", FIRST), ("", FIRST), (None, FIRST)],
+    ids=["its own", "whose is down", "whose Lease names none", "no Lease"],
 )
-def test_exactly_one_janitor_takes_a_dead_run(
-    ready: list[str], named: str | None, label: str, acting: list[str]
-) -> None:
+def test_exactly_one_janitor_takes_a_dead_run(named: str | None, acting: str) -> None:
     for name in (FIRST, SECOND):
-        api = Shared(ready, named)
-        api.leases = {"run-a": 1} if named else {}
+        api = Shared([FIRST, SECOND], named)
+        api.leases = {"run-a": 1} if named is not None else {}
         api.add(RESUME)
-        api.intents["intent-a-0"]["metadata"]["labels"]["holdfast.dev/intent"] = label
         after_death(api, name)
         done = (len(api.commands), bool(api.intents), bool(api.leases), "load-a-1" in api.jobs)
-        assert done == ((1, False, False, False) if name in acting else (0, True, bool(named), True))
+        assert done == ((1, False, False, False) if name == acting else (0, True, named is not None, True))
 
 
 def test_the_log_names_the_test_data_that_a_dead_run_has_left() -> None:

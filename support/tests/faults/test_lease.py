@@ -24,7 +24,7 @@ def lease(cluster: FakeCluster, name: str, created: str = "2026-01-01T00:00:00Z"
 def test_a_run_acquires_and_releases_its_lease() -> None:
     cluster = FakeCluster()
     run = RunLease(cluster.as_cluster(), "a")
-    run.acquire()
+    run.acquire("holdfast-janitor-1")
     assert cluster.get("leases", "run-a", "holdfast")["spec"]["leaseDurationSeconds"] == DURATION_S
     run.release()
     assert cluster.list("leases", "holdfast") == []
@@ -35,7 +35,7 @@ def test_a_run_refuses_while_another_one_renews() -> None:
     lease(cluster, "b")
     run = RunLease(cluster.as_cluster(), "a", sleep=lambda _: lease(cluster, "b"))
     with pytest.raises(Refusal, match=r"Another run \(b\)"):
-        run.acquire()
+        run.acquire("holdfast-janitor-1")
     assert cluster.mutations == []
 
 
@@ -43,7 +43,7 @@ def test_the_lease_of_a_dead_run_is_no_obstacle() -> None:
     cluster = FakeCluster()
     lease(cluster, "b")
     run = RunLease(cluster.as_cluster(), "a", sleep=lambda _: None)
-    run.acquire()
+    run.acquire("holdfast-janitor-1")
     run.release()
 
 
@@ -57,7 +57,7 @@ def test_of_two_runs_that_start_at_once_the_older_stays() -> None:
 
     cluster = Racing()
     with pytest.raises(Refusal, match=r"Another run \(b\)"):
-        RunLease(cluster.as_cluster(), "a").acquire()
+        RunLease(cluster.as_cluster(), "a").acquire("holdfast-janitor-1")
     assert [body["metadata"]["name"] for body in cluster.list("leases", "holdfast")] == ["run-b"]
 
 
@@ -65,7 +65,7 @@ def test_the_same_run_may_start_again() -> None:
     cluster = FakeCluster()
     lease(cluster, "a")
     run = RunLease(cluster.as_cluster(), "a")
-    run.acquire()
+    run.acquire("holdfast-janitor-1")
     run.release()
 
 
@@ -89,7 +89,7 @@ def kept(*statuses: int) -> RunLease:
     """The Lease of a run whose renewals had these answers."""
     cluster = Refusing(*statuses, 200)
     run = RunLease(cluster.as_cluster(), "a", every=0.001)
-    run.acquire()
+    run.acquire("holdfast-janitor-1")
     assert cluster.all_told.wait(5)
     run.release()
     return run
@@ -112,7 +112,7 @@ def test_an_api_server_that_is_down_or_starting_does_not_end_the_run(statuses: t
 def test_halt_stops_a_run_that_lives() -> None:
     cluster = FakeCluster()
     run = RunLease(cluster.as_cluster(), "a")
-    run.acquire()
+    run.acquire("holdfast-janitor-1")
     try:
         run.refresh_and_require_held()
         assert stop_runs(cluster.as_cluster()) == ["run a will stop, if it is still running"]

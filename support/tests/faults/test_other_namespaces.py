@@ -25,6 +25,7 @@ from holdfast.faults.node_agent.fault import JobSettings
 from holdfast.faults.pods import PodDeleted
 from holdfast.faults.releases import RolloutFault
 from holdfast.observer import presence
+from holdfast.observer.install import JANITOR
 from holdfast.profiles import Profile
 from holdfast.profiles.observer import ObserverSection
 from holdfast.profiles.stores import StoreSection
@@ -61,7 +62,7 @@ def profile_with(**keys: Any) -> Profile:
 def cluster() -> FakeCluster:
     cluster = shop()
     cluster.put("namespaces", {"metadata": {"name": "data", "labels": {"holdfast.dev/faults": "allowed"}}})
-    cluster.put("leases", {"metadata": {"name": "run-run"}}, "holdfast")
+    cluster.put("leases", {"metadata": {"name": "run-run", "annotations": {JANITOR: "janitor"}}}, "holdfast")
     cluster.put("deployments", {"metadata": {"name": "janitor"}, "status": {"readyReplicas": 1}}, "holdfast")
     for namespace, address in (("shop", "10.0.0.1"), ("data", "10.0.0.2")):
         pod = ready_pod("db-0")

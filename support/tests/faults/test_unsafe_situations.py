@@ -22,6 +22,7 @@ from holdfast.faults.pods import PodDeleted
 from holdfast.faults.processes import ContainerRef, ProcessesFrozen
 from holdfast.faults.proof import FaultFailed
 from holdfast.kube.errors import Unreachable, error_for
+from holdfast.observer.install import JANITOR
 from holdfast.profiles import Profile
 from holdfast.profiles.overrides import Lacks
 from holdfast.runner.cluster_setup import create_guards, open_fault_session
@@ -65,7 +66,7 @@ def safe() -> FakeApi:
     counts = {"readyReplicas": 1, "observedGeneration": 1}
     api.put("deployments", "celery-beat", NS, metadata={"generation": 1}, spec={"replicas": 1}, status=counts)
     api.put("deployments", "janitor", OWN, spec={"replicas": 1}, status={"readyReplicas": 1})
-    api.put("leases", f"run-{RUN}", OWN, metadata={"labels": {LABEL: "true"}})
+    api.put("leases", f"run-{RUN}", OWN, metadata={"labels": {LABEL: "true"}, "annotations": {JANITOR: "janitor"}})
     api.put("nodes", "one", metadata={"labels": {CONTROL: ""}}, status=READY)
     api.put("nodes", "two", status=READY)
     api.put("nodes", "three", status=READY)

@@ -357,3 +357,14 @@ def test_code_or_token_that_was_deleted_under_running_pods_is_made_again(api: No
     api.drop(kind, name + suffix, NAMESPACE)
     install(api, shop)
     assert name + suffix in api.all(kind)
+
+
+def test_faults_are_refused_until_an_unversioned_janitor_is_removed(api: Nodes) -> None:
+    api.put("namespaces", "shop")
+    api.put("deployments", "janitor", NAMESPACE)
+    before = {*api.objects}
+    with pytest.raises(Refusal, match=r"Deployment holdfast/janitor.*`holdfast uninstall`") as refused:
+        janitor.ensure(api.cluster(), ObserverSection(image=GOOD), "shop", NEVER)
+    assert (refused.value.exit_code, {*api.objects}) == (ExitCode.UNSAFE_TARGET, before)
+    api.cluster().delete("deployments", "janitor", NAMESPACE)
+    assert janitor.ensure(api.cluster(), ObserverSection(image=GOOD), "shop", NEVER)

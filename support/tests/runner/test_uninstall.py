@@ -298,8 +298,9 @@ def test_legacy_objects_are_removed_with_their_last_team(api: Nodes) -> None:
 
 
 def test_the_open_observer_goes_when_all_other_teams_have_upgraded(api: Nodes) -> None:
+    equipped(api, "blog", "n005")
     earlier(api, "shop", "blog")
-    shop, _ = team(api, "shop"), equipped(api, "blog", "n005")
+    shop = team(api, "shop")
     run(api, shop)
     assert not agents.legacy_observer_warnings(api.cluster())
     assert (len(api.all("deployments")), "janitor" in api.all("serviceaccounts")) == (1, True)

@@ -6,7 +6,7 @@ import base64
 import contextlib
 import json
 import time
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from datetime import UTC, datetime
 from math import inf
@@ -21,8 +21,7 @@ _RECONNECT_S = 15.0  # after an outage of the API server, a live run gets this l
 NODE_STATUS_DELAY_S = 20.0  # until Kubernetes marks a lost node NotReady: its grace period of 16 s, plus a margin
 OBSERVER_PORT = 8088
 TOKEN_HEADER = "x-holdfast-token"  # noqa: S105 (as the observer reads it)
-_LEGACY_JANITOR = "janitor"  # the only janitor of earlier releases, whose Leases name none
-_INTENT, _RUN = "holdfast.dev/intent", "holdfast.dev/run"
+_INTENT, _RUN, _INSTANCE = "holdfast.dev/intent", "holdfast.dev/run", "holdfast.dev/instance"
 
 
 @dataclass
@@ -37,7 +36,7 @@ class Janitor:
     namespace: str
     now: Callable[[], float] = time.monotonic
     log: Callable[[str], None] = lambda line: print(line, flush=True)  # noqa: T201 (its log)
-    name: str = _LEGACY_JANITOR
+    name: str = field(kw_only=True)  # of its Deployment
     _janitor_by_run: dict[str, str] = field(default_factory=dict)
     # By Lease name: its resourceVersion, and when that first appeared.
     _lease_versions: dict[str, tuple[str, float]] = field(default_factory=dict)
@@ -57,10 +56,8 @@ class Janitor:
             run = _run_of(intent)
             seconds_left = _seconds_left(intent, server_time)
             lease_age = lease_ages.get(f"run-{run}", float("inf"))
-            # Every janitor deletes restored copies, because the responsible one may be too old to know how.
-            is_copy = '"removal"' in intent.get("data", {}).get("revert", "")
             is_due = lease_age >= LEASE_TIMEOUT_S or seconds_left <= 0
-            if is_due and (is_copy or self._is_responsible_for(run, intents)):
+            if is_due and self._is_responsible_for(run):
                 reason = "its run has died" if self._is_dead(run, lease_ages) else "it has expired"
                 node_status_current = (
                     lease_age >= LEASE_TIMEOUT_S + NODE_STATUS_DELAY_S or seconds_left <= -NODE_STATUS_DELAY_S
@@ -72,11 +69,9 @@ class Janitor:
 
         runs_with_faults = set(map(_run_of, intents))
         known_runs = {*runs_with_faults, *self._janitor_by_run}
-        dead_runs = {
-            run for run in known_runs if self._is_dead(run, lease_ages) and self._is_responsible_for(run, intents)
-        }
+        dead_runs = {run for run in known_runs if self._is_dead(run, lease_ages) and self._is_responsible_for(run)}
         silent_runs = {run for run in known_runs if lease_ages.get(f"run-{run}", inf) >= LOAD_TIMEOUT_S}
-        self._delete_jobs("load", {run for run in silent_runs if self._is_responsible_for(run, intents)})
+        self._delete_jobs("load", {run for run in silent_runs if self._is_responsible_for(run)})
         self._delete_jobs("fault", dead_runs)
         # This comes after the reverts, which must not wait for an unresponsive observer.
         unreached = self._stop_probes(dead_runs)
@@ -100,18 +95,16 @@ class Janitor:
     def _reverter(self) -> Reverter:
         return Reverter(self.api, self.namespace, self.log)
 
-    def _is_responsible_for(self, run: str, intents: Sequence[Json]) -> bool:
+    def _is_responsible_for(self, run: str) -> bool:
         """Return whether this janitor, and not another version, must clean up after the run."""
-        # If a run has no Lease, an earlier release's janitor takes the intents whose label is "true".
-        visible_to_legacy = all(
-            intent["metadata"]["labels"][_INTENT] == "true" for intent in intents if _run_of(intent) == run
-        )
-        assigned = self._janitor_by_run.get(run, _LEGACY_JANITOR if visible_to_legacy else "")
+        assigned = self._janitor_by_run.get(run, "")
         if assigned == self.name:
             return True
-        pods = filter(is_ready, self.api.list(self._collection_path("pods"), "holdfast.dev/role=janitor")[0])
-        ready = {pod["metadata"]["labels"].get("holdfast.dev/instance", _LEGACY_JANITOR) for pod in pods}
-        return assigned not in ready and min(ready - {_LEGACY_JANITOR}, default=self.name) == self.name
+        pods = filter(
+            is_ready, self.api.list(self._collection_path("pods"), f"holdfast.dev/role=janitor,{_INSTANCE}")[0]
+        )
+        ready = {pod["metadata"]["labels"][_INSTANCE] for pod in pods}
+        return assigned not in ready and min(ready, default=self.name) == self.name
 
     def _log_leftovers(self, run: str) -> None:
         """Log the test data that a dead run has left in an application, which only the team can remove."""
@@ -164,7 +157,7 @@ class Janitor:
         for lease in leases:
             name = lease["metadata"]["name"]
             annotations = lease["metadata"].get("annotations") or {}
-            janitors[name.removeprefix("run-")] = annotations.get("holdfast.dev/janitor", _LEGACY_JANITOR)
+            janitors[name.removeprefix("run-")] = annotations.get("holdfast.dev/janitor", "")
             version = lease["metadata"]["resourceVersion"]
             previous = self._lease_versions.get(name)
             versions[name] = previous if previous and previous[0] == version else (version, now)
@@ -191,10 +184,7 @@ class Janitor:
         return problem
 
     def _auth_headers(self, pod: Json) -> dict[str, str]:
-        """Return the header that authenticates to an observer, from the Secret or ConfigMap that its pod refers to.
-
-        The result is empty for an observer of an earlier release, which has no token.
-        """
+        """Return the header with an observer's token, from the Secret or ConfigMap that its pod refers to."""
         variables: list[Json] = []
         for container in pod.get("spec", {}).get("containers", []):
             variables.extend(container.get("env", []))
