@@ -1,4 +1,4 @@
-"""The titles and When steps that release c32943d3 reworded in the shipped features."""
+"""The titles and When steps that the shipped features had before their scenarios got ids."""
 
 from __future__ import annotations
 
@@ -15,6 +15,8 @@ def renamed_scenarios() -> Iterator[tuple[str, str, str]]:
     for folder, tables in _tables().items():
         for title, former_title in tables["scenarios"].items():
             yield folder, former_title, title
+        for former_title, title in tables.get("reworded_again", {}).items():
+            yield folder, former_title, title
 
 
 def former_feature_title(folder: str, title: str) -> str:
@@ -26,7 +28,8 @@ def former_feature_title(folder: str, title: str) -> str:
 
 
 def former_scenario_title(folder: str, title: str) -> str:
-    """Return a scenario's former title."""
+    """Return the title with which a scenario was first released."""
+    title = _table(folder, "reworded_again").get(title, title)
     return _table(folder, "scenarios").get(title, title)
 
 

@@ -1,4 +1,5 @@
-# By feature folder: the titles and When steps of release c32943d3, each with its wording in the releases before.
+# By feature folder. `features`, `scenarios` and `faults` map a title or a When step to its first released wording.
+# `reworded_again` maps a scenario's title in c32943d3 to the title that it got afterwards.
 postgres:
   features:
     Restoring a database from its backup: A backup that brings the database back
@@ -45,6 +46,8 @@ postgres:
     a node gets its power back: a machine gets its power back
     the node of the primary database is cut off from the network for up to 50 seconds: the machine of the leading database is cut off from the network for up to 50 seconds
     every database server is killed without warning: every database is killed without warning
+  reworded_again:
+    Writes resume and nothing is lost when the primary database crashes and later all its servers restart: Nothing is lost when the primary database crashes and later all its servers restart
 database:
   features:
     Any database is ready for the loss of its primary: Any database is ready for the loss of its leader
@@ -116,6 +119,15 @@ redis:
     the primary cache server is killed without warning: the leading cache server is killed without warning
     the primary cache server hangs for up to 60 seconds: the leading cache server stops answering for up to 60 seconds
     a Sentinel is stopped for up to 120 seconds: an instance of the cache watcher is stopped for up to 120 seconds
+  reworded_again:
+    The cache accepts writes again and nothing is lost when its primary crashes: The cache accepts writes again and keeps its replicated data when its primary crashes
+    The cache accepts writes again and nothing is lost when its primary is killed without warning: The cache accepts writes again and keeps its replicated data when its primary is killed without warning
+    Another cache server takes over when the primary hangs, and nothing is lost: Another cache server takes over when the primary hangs, and keeps the replicated data
+    The cache is back with all its data after all its pods were killed at the same moment: The cache is back with its replicated data after all its pods were killed at the same moment
+    No confirmed data would be lost in a failure of the primary cache server: The cache would not come back empty after a failure of its primary
+    No confirmed data would be lost in a crash of the cache: The cache would not come back empty after a crash
+    The cache is back soon, with all its data, after it crashes: The cache is back soon, with the data on its disk, after it crashes
+    The cache is back soon, with all its data, after it is killed without warning: The cache is back soon, with the data on its disk, after it is killed without warning
 queue:
   features:
     A queue whose primary server is cut off or has to move: A queue whose leading server is cut off or has to move
