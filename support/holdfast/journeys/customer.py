@@ -370,8 +370,3 @@ def missing_value_message(sentence: str, name: str, actions: Mapping[str, Action
         else "set it in the step's text, in a table column, or under `values`"
     )
     return f'"{sentence}" needs {{{name}}}, which no earlier step has set: {remedy}'
-
-
-def wrong_answer(done: ActionResult, steps: Sequence[Step]) -> str:
-    """Return `explain_wrong_answer` as text without a headline, for plugins of earlier releases."""
-    return "\n".join(str(entry) for entry in explain_wrong_answer("", done, steps).entries())

@@ -11,7 +11,6 @@ from __future__ import annotations
 
 import json
 from collections.abc import Mapping, Sequence
-from copy import copy
 from dataclasses import dataclass, field, replace
 from itertools import pairwise
 from math import inf
@@ -206,12 +205,6 @@ class Journal:
     def warm_up_failures(self, probe: str) -> list[Attempt]:
         """Return the attempts of the warm-up that did not succeed."""
         return [attempt for attempt in self.attempts(probe) if attempt.start < self.warm_up_ended_at and not attempt.ok]
-
-    def with_attempts(self, attempts: Sequence[Attempt]) -> Journal:
-        """Return a copy of the journal that has only these attempts."""
-        journal = copy(self)
-        journal._attempts = {(attempt.probe, attempt.seq): attempt for attempt in attempts}
-        return journal
 
     @property
     def count(self) -> int:

@@ -10,7 +10,7 @@ import pytest
 
 from holdfast.base.errors import Broken, Unknown
 from holdfast.base.terminal import current_activity
-from holdfast.journeys.customer import ACTION, EXPECTED, wrong_answer
+from holdfast.journeys.customer import ACTION, EXPECTED, explain_wrong_answer
 from holdfast.observer.agent.journeys.cookies import cookie_header, store_cookie
 from holdfast.observer.agent.journeys.performer import ActionResult
 from holdfast.observer.agent.masking import MASK
@@ -348,10 +348,9 @@ def test_a_rate_limit_is_waited_for_unless_it_is_expected_or_too_long(lab: Lab) 
         once(lab, get="/x")
 
 
-def test_the_released_wrong_answer_is_text_without_a_headline_or_secret() -> None:
+def test_the_explanation_of_a_wrong_answer_has_no_secret() -> None:
     result = ActionResult({}, {}, {}, step=0, expected="status 200", came="password=hunter22")
     steps = [{"sentence": "looks", "verb": "get", "method": "GET", "target": "/x"}]
-    action, expected, observed = wrong_answer(result, steps).splitlines()
-    assert action.endswith("looks (GET /x)")
-    assert expected.endswith("status 200")
-    assert observed.endswith(f"password={MASK}")
+    explanation = explain_wrong_answer("It failed.", result, steps)
+    assert (explanation.texts(ACTION), explanation.texts(EXPECTED)) == (["looks (GET /x)"], ["status 200"])
+    assert list(explanation.observations) == [f"password={MASK}"]

@@ -77,7 +77,3 @@ def is_within_bounds(bounds: Autoscaler) -> ComplaintMatcher[ScalingSample]:
         return problems
 
     return without_complaints(f"{bounds.min} to {bounds.max} replicas, all ready", complaints)
-
-
-# Compatibility: the name of earlier releases.
-SIDES = tuple(WrongSize)

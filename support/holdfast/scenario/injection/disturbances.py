@@ -415,9 +415,3 @@ def _slice_endpoints(endpoint_slice: Json, port_name: str) -> list[_Endpoint]:
 
 def _pod_names(pods: Sequence[Pod]) -> list[str]:
     return [pod.name for pod in pods]
-
-
-# Compatibility: the names of earlier releases.
-OTHERS = CutFrom.OTHERS.value
-NETWORK = CutFrom.NETWORK.value
-NAME_SERVICE = CutFrom.DNS.value

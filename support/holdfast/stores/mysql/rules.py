@@ -86,26 +86,29 @@ def merge_members(findings: Iterable[Finding]) -> list[Finding]:
 # --- Commits that a crash loses ---
 
 _AT_START = "in the server's option file or on its command line. `SET GLOBAL` lasts only until the next restart."
+_FLUSH_BOTH_LOGS: dict[str, dict[str, Any]] = {
+    "bitnami-mariadb-galera": {"extraFlags": "--innodb-flush-log-at-trx-commit=1 --sync-binlog=1"},
+    "bitnami-mariadb": {
+        "primary": {"extraFlags": "--innodb-flush-log-at-trx-commit=1 --sync-binlog=1"},
+        "secondary": {"extraFlags": "--innodb-flush-log-at-trx-commit=1 --sync-binlog=1"},
+    },
+    "bitnami-mysql": {
+        "primary": {"extraFlags": "--innodb-flush-log-at-trx-commit=1 --sync-binlog=1"},
+        "secondary": {"extraFlags": "--innodb-flush-log-at-trx-commit=1 --sync-binlog=1"},
+    },
+    "percona-xtradb-operator": {
+        "spec": {"pxc": {"configuration": "[mysqld]\ninnodb_flush_log_at_trx_commit=1\nsync_binlog=1\n"}}
+    },
+}
 NOT_FLUSHED = Rule(
     "mysql-commits-not-flushed",
     summary="`innodb_flush_log_at_trx_commit` is 0 or 2; only a power cut shows 2",
     fix=f"Set `innodb_flush_log_at_trx_commit = 1` {_AT_START}",
     stops=Stops.PRIMARY,
     chart_values={
-        "bitnami-mariadb-galera": {"extraFlags": "--innodb-flush-log-at-trx-commit=1 --sync-binlog=1"},
-        "bitnami-mariadb": {
-            "primary": {"extraFlags": "--innodb-flush-log-at-trx-commit=1 --sync-binlog=1"},
-            "secondary": {"extraFlags": "--innodb-flush-log-at-trx-commit=1 --sync-binlog=1"},
-        },
-        "bitnami-mysql": {
-            "primary": {"extraFlags": "--innodb-flush-log-at-trx-commit=1 --sync-binlog=1"},
-            "secondary": {"extraFlags": "--innodb-flush-log-at-trx-commit=1 --sync-binlog=1"},
-        },
+        **_FLUSH_BOTH_LOGS,
         "cloudpirates-mariadb": {"galera": {"innodb": {"flushLogAtTrxCommit": 1}}},
         "mariadb-operator": {"spec": {"myCnf": "[mariadb]\ninnodb_flush_log_at_trx_commit=1\n"}},
-        "percona-xtradb-operator": {
-            "spec": {"pxc": {"configuration": "[mysqld]\ninnodb_flush_log_at_trx_commit=1\nsync_binlog=1\n"}}
-        },
     },
 )
 BINLOG_NOT_FLUSHED = Rule(
@@ -114,19 +117,8 @@ BINLOG_NOT_FLUSHED = Rule(
     fix=f"Set `sync_binlog = 1` {_AT_START}",
     stops=Stops.PRIMARY,
     chart_values={
-        "bitnami-mariadb-galera": {"extraFlags": "--innodb-flush-log-at-trx-commit=1 --sync-binlog=1"},
-        "bitnami-mariadb": {
-            "primary": {"extraFlags": "--innodb-flush-log-at-trx-commit=1 --sync-binlog=1"},
-            "secondary": {"extraFlags": "--innodb-flush-log-at-trx-commit=1 --sync-binlog=1"},
-        },
-        "bitnami-mysql": {
-            "primary": {"extraFlags": "--innodb-flush-log-at-trx-commit=1 --sync-binlog=1"},
-            "secondary": {"extraFlags": "--innodb-flush-log-at-trx-commit=1 --sync-binlog=1"},
-        },
+        **_FLUSH_BOTH_LOGS,
         "mariadb-operator-replication": {"spec": {"replication": {"syncBinlog": 1}}},
-        "percona-xtradb-operator": {
-            "spec": {"pxc": {"configuration": "[mysqld]\ninnodb_flush_log_at_trx_commit=1\nsync_binlog=1\n"}}
-        },
     },
 )
 NOT_TRANSACTIONAL = Rule(

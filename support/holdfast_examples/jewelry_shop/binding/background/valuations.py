@@ -120,22 +120,6 @@ def fetch_progress(valuation: Valuation) -> ValuationProgress:
     )
 
 
-def is_done(expected_total: Decimal, steps: int) -> ComplaintMatcher[ValuationProgress]:
-    """Match a stock valuation job that has finished all of its `steps` (one per item) with the expected total."""
-
-    def complaints(job: ValuationProgress) -> list[str]:
-        if job.status != "DONE":
-            return [job.unfinished_message]
-        problems = []
-        if job.total != expected_total:
-            problems.append(f"the valuation's total is {job.total} instead of {expected_total}")
-        if (job.steps_done, job.steps_total) != (steps, steps):
-            problems.append(f"the valuation covers {job.steps_done} of {steps} items")
-        return problems
-
-    return without_complaints(f"a finished valuation of {steps} items with the total {expected_total}", complaints)
-
-
 @dataclass(frozen=True, slots=True)
 class ValuationLines:
     """The expected and the stored amounts of a stock valuation, by item id."""
