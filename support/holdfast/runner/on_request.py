@@ -1,7 +1,7 @@
 """Leaves out the shipped scenarios tagged @on-request, unless the profile or --tags names their promise.
 
-These scenarios break more than earlier releases did. So a broad selection, such as `--tags @disruptive` or none at all,
-must not begin to run them after an upgrade.
+These scenarios break more than the others. So a broad selection, such as `--tags @disruptive` or none at all, must not
+begin to run them after an upgrade.
 """
 
 from __future__ import annotations

@@ -301,7 +301,7 @@ class EmbeddedProvider:
         if kept:
             self.steps.say(
                 f"Kept in {self.folders.cache}, because nothing shows that holdfast created them: {', '.join(kept)}. "
-                "If the folder holds only the cache of a release before 0.4, delete it yourself."
+                "If the folder holds only holdfast's cache, delete it yourself."
             )
 
     @contextmanager

@@ -27,7 +27,7 @@ from holdfast.stores.mysql.member import MysqlMember
 
 _HOLDFAST_DATABASE = "holdfast"  # the only database that holdfast ever creates
 _LEFTOVER_KIND = "tables of holdfast"
-_OWNERSHIP_COMMENTS = (COMMENT, f"{COMMENT}, in a database that holdfast created")  # the second is from before 0.4.0
+_OWNERSHIP_COMMENTS = (COMMENT, f"{COMMENT}, in a database that holdfast created")
 _CREATE_TABLE_SQL = """CREATE TABLE IF NOT EXISTS `{}` (
   client VARCHAR(40) NOT NULL, seq BIGINT NOT NULL, note VARCHAR(255) NOT NULL, PRIMARY KEY (client, seq)
 ) ENGINE = InnoDB DEFAULT CHARSET = ascii COMMENT = '{}'"""

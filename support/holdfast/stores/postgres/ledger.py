@@ -23,7 +23,6 @@ _CAUGHT_UP_SQL = "SELECT pg_is_in_recovery() AND pg_last_wal_replay_lsn() >= %s:
 def read_test_rows(database: Postgres, host: str, traffic: Traffic) -> list[StoredRow]:
     """Return the test rows on one member, from both the application and holdfast's writers. Raises SqlError."""
     direct = read_writer_rows(database.sql, host, database.table, traffic.ledger) if traffic.writes_directly else []
-    # A drill of an older release does not know that it must leave a watch's table alone.
     if is_watch_run() and database.ledger_table.current_ledger() not in ("", traffic.ledger):
         raise Unknown(f"another run has replaced {database.table}, so the writes cannot be read back")
     return [*traffic.stored(host), *direct]

@@ -10,7 +10,7 @@ _TABLE = "(SELECT oid FROM pg_class WHERE relname = 'ledger' AND relnamespace = 
 LEDGER_PATTERN = r"^[[:alnum:]_.-]+-[0-9a-f]{6}$"
 TABLE_COMMENT = f"obj_description({_TABLE}, 'pg_class')"
 
-# Every release has given its table these columns, and its ledger as the comment.
+# holdfast's table has these columns, and its ledger as the comment.
 OWNS_TABLE = f"""coalesce(
     {TABLE_COMMENT} ~ '{LEDGER_PATTERN}' AND (
         SELECT string_agg(attname, ' ' ORDER BY attnum) FROM pg_attribute WHERE attrelid = {_TABLE} AND attnum > 0
@@ -20,7 +20,7 @@ OWNS_TABLE = f"""coalesce(
 TABLE_IS_FOREIGN = f"({_TABLE} IS NOT NULL AND NOT {OWNS_TABLE})"
 SCHEMA_IS_CLOSED = "coalesce(NOT has_schema_privilege(to_regnamespace('holdfast'), 'CREATE'), false)"
 
-# Earlier releases did not mark the schema. It is theirs if the transaction that marked their table also created it.
+# A schema without the comment is holdfast's if the transaction that marked holdfast's table also created it.
 OWNS_SCHEMA = f"""EXISTS (
     SELECT FROM pg_namespace AS space WHERE nspname = 'holdfast' AND (
         obj_description(space.oid, 'pg_namespace') = '{COMMENT}'

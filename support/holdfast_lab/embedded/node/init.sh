@@ -38,7 +38,7 @@ done
 mkdir -p /etc/cni/net.d /etc/containerd
 sed "s/@POD_RANGE@/198.19.$number.0\/24/" /opt/holdfast/cni.conflist > /etc/cni/net.d/10-holdfast.conflist
 cp /opt/holdfast/containerd.toml /etc/containerd/config.toml
-# The nodes of a cluster that an earlier release has created have no crun. With cgroup v2, crun 1.8 also fails unless
+# The image of an existing node may have no crun. With cgroup v2, crun 1.8 also fails unless
 # it may lift the limit on locked memory, which needs CAP_SYS_RESOURCE.
 crun_works() {
     hash crun && { [ ! -f /sys/fs/cgroup/cgroup.controllers ] || (ulimit -l unlimited); }
