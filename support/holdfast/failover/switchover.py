@@ -10,25 +10,27 @@ from hamcrest import equal_to
 from holdfast.base.waiting import Deadline
 from holdfast.failover.store import Store
 from holdfast.faults.base import NothingToRevert
+from holdfast.faults.means import SWITCHOVER_SPEC
 from holdfast.faults.proof import wait_for_evidence
+from holdfast.faults.spec import BaseFault
 from holdfast.kube import Cluster
-from holdfast.kube.rbac import Permission
 from holdfast.scenario.platform.workloads import Pod
 
 
 @dataclass(slots=True)
-class Switchover(NothingToRevert):
+class Switchover(BaseFault, NothingToRevert):
     """A planned change of the primary, which the function `ask` requests.
 
     With `awaited`, the fault is proved once the candidate leads. Otherwise the scenario's steps judge the outcome.
     """
+
+    spec = SWITCHOVER_SPEC
 
     store: Store
     leader: Pod
     candidate: Pod
     ask: Callable[[], None]
     awaited: bool
-    kind: str = field(default="database-switchover", init=False)
     why: str = field(default="a switchover is not reverted, because any member may be the primary", init=False)
 
     @property
@@ -43,10 +45,6 @@ class Switchover(NothingToRevert):
     def target(self) -> str:
         """The old and the new primary, as a phrase for the report."""
         return f"leader {self.leader.name} to {self.candidate.name}"
-
-    def rights(self) -> Sequence[Permission]:
-        """Return no Kubernetes permissions, because the request goes to the store's own API."""
-        return []
 
     def precheck(self, cluster: Cluster) -> str:
         """Return a sentence that names the current primary. Raise Unknown if there is none."""

@@ -1,6 +1,7 @@
 """The faults themselves. Each is recorded in the cluster first, expires, and is reverted if its run dies.
 
-Start with `base`, which has the `Fault` protocol and the runner. `means` lists the mechanisms that steps can declare.
+Start with `base`, which has the `Fault` protocol and the runner. Each fault describes itself in a `FaultSpec`
+(`spec`), which names its `effects`. `means` lists the mechanisms that steps can declare.
 
 - Pods and processes: `crashes`, `pods`, `processes`, `volumes`.
 - Workloads: `sizes`, `releases`, `load`, and `copies` for restored backups.

@@ -9,12 +9,13 @@ from dataclasses import dataclass, field
 
 from hamcrest import equal_to
 
+from holdfast.faults import effects
 from holdfast.faults.intents import InContainer, Remedy
 from holdfast.faults.processes import ContainerRef, container_state, execute
 from holdfast.faults.proof import FaultFailed, wait_for_evidence
+from holdfast.faults.spec import EXEC_IN_PODS, BaseFault, FaultSpec
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import NotFound
-from holdfast.kube.rbac import Permission
 
 _NO_PLAN = "none"
 
@@ -32,8 +33,15 @@ done
 
 
 @dataclass(slots=True)
-class ProxyFault:
+class ProxyFault(BaseFault):
     """Sets a fault `plan` for one route of the proxy, such as "kind=status,arg=503"."""
+
+    spec = FaultSpec(
+        kind="calls-disturbed",
+        mechanism="fault proxy",
+        effects=effects.NONE,
+        permissions=(EXEC_IN_PODS,),
+    )
 
     proxy: ContainerRef  # the proxy's container, which itself is not harmed
     control: int  # the proxy's control port
@@ -41,7 +49,6 @@ class ProxyFault:
     service: str  # the service's name in messages
     plan: str
     seconds: float
-    kind: str = field(default="calls-disturbed", init=False)
     id: str = field(default_factory=lambda: f"hf-{secrets.token_hex(4)}", init=False)  # marks calls in the proxy's log
     _uid: str = field(default="", init=False)
 
@@ -52,9 +59,6 @@ class ProxyFault:
     @property
     def namespace(self) -> str:
         return self.proxy.namespace
-
-    def rights(self) -> Sequence[Permission]:
-        return [Permission("create", "pods", self.namespace, "exec")]
 
     def precheck(self, cluster: Cluster) -> str:
         """Raise Refusal unless the proxy's pod is Ready. Return a description of the state before the fault."""

@@ -13,6 +13,7 @@ from hamcrest import equal_to
 
 from holdfast.base.errors import Skipped, unsafe_target
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
+from holdfast.faults import effects
 from holdfast.faults.intents import Remedy
 from holdfast.faults.node_agent.fault import JobSettings
 from holdfast.faults.node_agent.job import ArmedJob
@@ -20,6 +21,7 @@ from holdfast.faults.node_agent.placement import uncordon_placement
 from holdfast.faults.node_agent.program.uncordon import cordon_patch, uncordon_patch
 from holdfast.faults.opt_ins import why_not_allowed
 from holdfast.faults.proof import FaultFailed, wait_for_evidence
+from holdfast.faults.spec import BaseFault, FaultSpec, OptIn
 from holdfast.faults.stop import Stopped
 from holdfast.kube import ApiError, Cluster, Json, NotFound
 from holdfast.kube.admission import ignoring_deferral, raise_only_denials
@@ -57,6 +59,9 @@ def why_no_drain(profile: Profile) -> str:
         return limitation
     permissions = drain_permissions(None if profile.allow.drain else profile.home_namespace)
     return why_not_allowed(permissions, profile.allow)
+
+
+CORDON = OptIn("skipped: no cordon is allowed", why_no_drain)
 
 
 def uncordon_account_manifests() -> list[Json]:
@@ -102,11 +107,20 @@ def _list_pods(cluster: Cluster, node: str, namespaces: Sequence[str | None]) ->
 
 
 @dataclass
-class NodeDrained:
+class NodeDrained(BaseFault):
     """Cordons a node for at most `seconds`, and evicts `pods`, which belong to the system under test.
 
     With `everybody`, it evicts the pods of other teams too.
     """
+
+    spec = FaultSpec(
+        kind="node-drained",
+        mechanism="API (cordon, eviction)",
+        effects=effects.EVICTS_POD,
+        permissions=(Permission("list", "pods"), Permission("create", "pods", subresource="eviction")),
+        opt_in=CORDON,
+        dry_run=lambda runner, target: runner.drain(target.node, target.pod),
+    )
 
     settings: JobSettings
     machine: str
@@ -114,7 +128,6 @@ class NodeDrained:
     pods: Sequence[str]
     seconds: float
     everybody: bool = False
-    kind: str = field(default="node-drained", init=False)
     # The latest error of each failed eviction.
     refused: dict[NamespacedName, ApiError] = field(default_factory=dict, init=False)
     emptied_at: float = field(default=0.0, init=False)  # when the last of `pods` was gone, on the local clock

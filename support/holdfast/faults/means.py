@@ -1,103 +1,159 @@
 """The mechanisms that a step can declare in its `Hit`, such as a crash or a drain.
 
-Each `Means` lists the kinds of `Fault` that the step may then inject, and the opt-in that it needs in the profile.
+A `Means` stands for one class of fault, or for several from which a run chooses one. It states nothing about them:
+their effects, opt-ins and permissions are in their `FaultSpec`.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
-from holdfast.faults.drain import why_no_drain
-from holdfast.faults.guards import LOAD_FAULT_KIND
-from holdfast.faults.node_agent.fault import why_no_agent
-from holdfast.profiles import Profile
-
-
-@dataclass(frozen=True, slots=True)
-class Consent:
-    """An opt-in: a key of the profile without which a mechanism is not used."""
-
-    key: str
-    skipped: str  # what `holdfast profile check` prints without the opt-in
-    # Returns which opt-in is missing, or an empty string.
-    why_lacking: Callable[[Profile], str]
-
-
-NODE_AGENT = Consent("allow.node_agent", "skipped: no node agent", why_no_agent)
-CORDON = Consent("allow.cordon", "skipped: no cordon is allowed", why_no_drain)
+from holdfast.faults import effects
+from holdfast.faults.base import Fault
+from holdfast.faults.calls import ProxyFault
+from holdfast.faults.copies.fault import RestoredCopyFault
+from holdfast.faults.drain import NodeDrained
+from holdfast.faults.effects import Effects
+from holdfast.faults.load import LoadSpikeFault
+from holdfast.faults.node_agent.dependency import DependencyDisturbed
+from holdfast.faults.node_agent.effects import ContainersFrozen, PacketsDelayed, PodsCutOff, VolumesFilled
+from holdfast.faults.node_agent.pressure import CpuStarved, MemoryExhausted
+from holdfast.faults.nodes import NODE_FAULT_SPECS, ClusterPowerOff, NodeFailure
+from holdfast.faults.pods import DELETE_PODS, PodDeleted, PodsDeleted, PodsEvicted, dry_run_deletion
+from holdfast.faults.policies import PolicyPartition
+from holdfast.faults.releases import RolloutFault
+from holdfast.faults.sizes import ReplicasSet, ScaledDown
+from holdfast.faults.spec import EXEC_IN_PODS, FaultSpec, OptIn
+from holdfast.faults.volumes import VolumeFull
 
 
 @dataclass(frozen=True, slots=True)
 class Means:
-    """A mechanism of faults. A team or plugin that adds a kind of `Fault` defines a `Means` for it."""
+    """A mechanism of faults. Make one with `Means.of`, or name the `kinds` of faults that have no `FaultSpec`."""
 
     mechanism: str  # what `holdfast profile check` prints, unless inspecting a pod gives a more exact answer
     kinds: tuple[str, ...] = ()  # the values of `Fault.kind` that it covers
-    consent: Consent | None = None
-    otherwise: str = ""  # the fallback without the opt-in; if there is none, the scenario is skipped
+    opt_in: OptIn | None = None
+    otherwise: str = ""  # the mechanism without the opt-in; if there is none, the scenario is skipped
+    declared_specs: tuple[FaultSpec, ...] = field(default=(), kw_only=True, repr=False)
+
+    @classmethod
+    def of(cls, preferred: FaultSpec, *alternatives: FaultSpec, mechanism: str = "") -> Means:
+        """Return the mechanism that injects one of these faults. `mechanism` replaces the label of the first."""
+        specs = (preferred, *alternatives)
+        kinds = tuple(dict.fromkeys(spec.kind for spec in specs))
+        fallbacks = [spec.mechanism for spec in alternatives if preferred.opt_in and not spec.opt_in]
+        otherwise = fallbacks[0] if fallbacks else ""
+        return cls(mechanism or preferred.mechanism, kinds, preferred.opt_in, otherwise, declared_specs=specs)
+
+    @property
+    def specs(self) -> tuple[FaultSpec, ...]:
+        """The records of its faults, the preferred one first."""
+        return self.declared_specs or tuple(_SPEC_BY_KIND[kind] for kind in self.kinds if kind in _SPEC_BY_KIND)
+
+    @property
+    def effects(self) -> Effects:
+        """The effects of its preferred fault."""
+        return self.specs[0].effects if self.specs else effects.UNDECLARED
+
+    def covers(self, fault: Fault) -> bool:
+        """Return whether a step that declares this mechanism may inject the fault.
+
+        A store or plugin may have its own version of a mechanism, with another kind but with the same effects.
+        """
+        if fault.kind in self.kinds:
+            return True
+        if fault.kind in _SPEC_BY_KIND:
+            return False
+        spec = spec_of(fault)
+        return spec is None or any(spec.effects == own.effects for own in self.specs)
+
+
+def spec_of(fault: Fault) -> FaultSpec | None:
+    """Return a fault's record. A plugin's fault without one has that of its `kind`, if holdfast ships that kind."""
+    spec = getattr(fault, "spec", None)
+    return spec if isinstance(spec, FaultSpec) else _SPEC_BY_KIND.get(fault.kind)
+
+
+def effects_of(fault: Fault) -> Effects:
+    """Return what the guards must expect of a fault."""
+    spec = spec_of(fault)
+    return spec.effects if spec else effects.UNDECLARED
 
 
 # Lost pods
-CRASH = Means("exec or ephemeral container (SIGKILL)", ("processes-killed",))
-KILL = Means("exec or ephemeral container (SIGKILL), API (delete)", ("pods-killed",))
-DELETE = Means("API (graceful delete)", ("pod-deleted", "pods-deleted"))
-EVICT = Means("API (eviction)", ("pods-evicted",))
+CRASH = Means.of(
+    FaultSpec(
+        kind="processes-killed",
+        mechanism="exec or ephemeral container (SIGKILL)",
+        effects=effects.CRASHES_CONTAINER,
+        permissions=(EXEC_IN_PODS,),
+    )
+)
+KILL = Means.of(
+    FaultSpec(
+        kind="pods-killed",
+        mechanism="exec or ephemeral container (SIGKILL), API (delete)",
+        effects=effects.KILLS_POD,
+        permissions=(EXEC_IN_PODS, DELETE_PODS),
+        dry_run=dry_run_deletion,
+    )
+)
+DELETE = Means.of(PodDeleted.spec, PodsDeleted.spec)
+EVICT = Means.of(PodsEvicted.spec)
 
 # Frozen processes
-FREEZE = Means("exec (SIGSTOP), or node agent if allowed", ("processes-frozen", "containers-frozen", "clients-held"))
-FREEZE_PROCESS = Means("exec (SIGSTOP)", ("processes-frozen",))  # the container's other processes keep running
-FREEZE_MANAGER = Means("exec (SIGSTOP, failover manager)", ("processes-frozen",))
+_FROZEN = FaultSpec(
+    kind="processes-frozen",
+    mechanism="exec (SIGSTOP)",
+    effects=effects.FREEZES_CONTAINER,
+    permissions=(EXEC_IN_PODS,),
+)
+FREEZE = Means.of(_FROZEN, ContainersFrozen.spec, mechanism="exec (SIGSTOP), or node agent if allowed")
+FREEZE_PROCESS = Means.of(_FROZEN)  # the container's other processes keep running
+FREEZE_MANAGER = Means.of(_FROZEN, mechanism="exec (SIGSTOP, failover manager)")
 
-# CPU and memory
-STARVE = Means("node agent (uses up the CPU limit)", ("cpu-starved",), NODE_AGENT)
-EXHAUST = Means("node agent (fills the memory limit)", ("memory-exhausted",), NODE_AGENT)
-
-# Disks and data
-FILL = Means("node agent (fills the volume)", ("volume-full",), NODE_AGENT, otherwise="exec (fills the volume)")
-WRITE = Means("exec (rows in holdfast's table)", ("database-diverged",))
+# CPU, memory and disks
+STARVE = Means.of(CpuStarved.spec)
+EXHAUST = Means.of(MemoryExhausted.spec)
+FILL = Means.of(VolumesFilled.spec, VolumeFull.spec)
 
 # Networks
-DROP = Means("node agent (nftables)", ("packets-dropped",), NODE_AGENT)
-DELAY = Means("node agent (netem)", ("packets-delayed",), NODE_AGENT)
-DEPENDENCY = Means("node agent (nftables, only calls to the dependency)", ("dependency-disturbed",), NODE_AGENT)
-PARTITION = Means(
-    DROP.mechanism, (*DROP.kinds, "parts-cut-off"), NODE_AGENT, otherwise="API (NetworkPolicy), exec in the database"
-)
+DROP = Means.of(PodsCutOff.spec)
+DELAY = Means.of(PacketsDelayed.spec)
+DEPENDENCY = Means.of(DependencyDisturbed.spec)
+PARTITION = Means.of(PodsCutOff.spec, PolicyPartition.spec)
 
 # Workloads
-SCALE_DOWN = Means("API (scale down)", ("instances-stopped",))
-STOP_ONE = Means(
-    "API (scale down by one) or exec (SIGSTOP)", ("instances-stopped", "processes-frozen", "containers-frozen")
-)
-RESIZE = Means("API (replicas)", ("size-set",))
-RELEASE = Means("API (rollout)", ("released",))
+SCALE_DOWN = Means.of(ScaledDown.spec, mechanism="API (scale down)")
+STOP_ONE = Means.of(ScaledDown.spec, *FREEZE.specs, mechanism="API (scale down by one) or exec (SIGSTOP)")
+RESIZE = Means.of(ReplicasSet.spec)
+RELEASE = Means.of(RolloutFault.spec)
 
-# Planned failovers
-SWITCHOVER = Means("store command (switchover)", ("database-switchover", "cache-master-move"))
-PROVIDER = Means("the profile's command (fail_over)", ("provider-failover",))
+# Each store or failover manager has its own class for a switchover, and all start from this record.
+SWITCHOVER_SPEC = FaultSpec(
+    kind="database-switchover", mechanism="store command (switchover)", effects=effects.NONE, permissions=()
+)
+SWITCHOVER = Means.of(SWITCHOVER_SPEC)
 
 # Nodes
-DRAIN = Means("API (cordon, eviction)", ("node-drained",), CORDON)
-POWER = Means("platform (power off)", ("machine-power-off", "cluster-power-off"))
-CUT_NODE = Means("platform (network cut)", ("machine-cut-off",))
-
-# Mechanisms that hit no pod
-PROXY = Means("fault proxy", ("calls-disturbed",))
-RESTORE = Means("API (a fenced copy in a namespace of its own)", ("copy-restored",))
-LOAD = Means("load generator (Job)", (LOAD_FAULT_KIND,))
-
+DRAIN = Means.of(NodeDrained.spec)
+POWER = Means.of(NODE_FAULT_SPECS[NodeFailure.POWER_OFF], ClusterPowerOff.spec)
+CUT_NODE = Means.of(NODE_FAULT_SPECS[NodeFailure.CUT_OFF])
 BY_PLATFORM = (POWER, CUT_NODE)  # the cluster's provider takes down a node with all its pods
 
+# Mechanisms that hit no pod
+PROXY = Means.of(ProxyFault.spec)
+RESTORE = Means.of(RestoredCopyFault.spec)
+LOAD = Means.of(LoadSpikeFault.spec)
 
-def _kinds_in_this_module() -> frozenset[str]:
-    """Return the fault kinds of all the built-in mechanisms."""
-    kinds: set[str] = set()
+
+def _specs_in_this_module() -> dict[str, FaultSpec]:
+    specs: dict[str, FaultSpec] = {}
     for value in globals().values():
         if isinstance(value, Means):
-            kinds.update(value.kinds)
-    return frozenset(kinds)
+            specs.update((spec.kind, spec) for spec in value.declared_specs)
+    return specs
 
 
-# A fault of any other kind is a plugin's version of one of these mechanisms, so only its blast radius is checked.
-KNOWN_KINDS = _kinds_in_this_module()
+_SPEC_BY_KIND = _specs_in_this_module()

@@ -3,16 +3,18 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 from hamcrest import empty, equal_to
 
 from holdfast.base.waiting import Deadline
 from holdfast.clusters.base import NodeFaults
+from holdfast.faults import effects
 from holdfast.faults.choice import FaultChoice
 from holdfast.faults.guards import require_safe_node
 from holdfast.faults.intents import ByPlatform, Remedy
 from holdfast.faults.proof import FaultFailed, wait_for_evidence
+from holdfast.faults.spec import BaseFault, FaultSpec
 from holdfast.kube.client import Cluster
 from holdfast.kube.rbac import Permission
 from holdfast.kube.workloads import is_ready
@@ -29,6 +31,19 @@ class NodeFailure(FaultChoice):
     FREEZE = "freeze"
 
 
+NODE_FAULT_SPECS = {
+    NodeFailure.POWER_OFF: FaultSpec(
+        kind="machine-power-off", mechanism="platform (power off)", effects=effects.STOPS_NODE, permissions=()
+    ),
+    NodeFailure.CUT_OFF: FaultSpec(
+        kind="machine-cut-off", mechanism="platform (network cut)", effects=effects.ISOLATES_NODE, permissions=()
+    ),
+    NodeFailure.FREEZE: FaultSpec(
+        kind="machine-freeze", mechanism="platform (freeze)", effects=effects.STOPS_NODE, permissions=()
+    ),
+}
+
+
 @dataclass(frozen=True, slots=True)
 class _ProviderCalls:
     """The cluster provider's functions that start, end and check one kind of node failure."""
@@ -40,7 +55,7 @@ class _ProviderCalls:
 
 
 @dataclass(slots=True)
-class NodeFault:
+class NodeFault(BaseFault):
     """Powers off, partitions or freezes a node for at most `seconds`; never a control plane node."""
 
     node_faults: NodeFaults
@@ -53,9 +68,8 @@ class NodeFault:
         self.failure = NodeFailure.parse(self.failure)
 
     @property
-    def kind(self) -> str:
-        """The name of this kind of fault, such as "machine-power-off"."""
-        return f"machine-{self.failure}"
+    def spec(self) -> FaultSpec:
+        return NODE_FAULT_SPECS[NodeFailure.parse(self.failure)]
 
     @property
     def target(self) -> str:
@@ -139,16 +153,17 @@ def _wait_for_failure_taints_to_clear(cluster: Cluster, node_name: str, within: 
 
 
 @dataclass(slots=True)
-class ClusterPowerOff:
+class ClusterPowerOff(BaseFault):
     """Powers off all nodes at once, control plane included, for at most `seconds`.
 
     The janitor is down too, so the provider first sets a timer outside the cluster that restores power.
     """
 
+    spec = replace(NODE_FAULT_SPECS[NodeFailure.POWER_OFF], kind="cluster-power-off")
+
     node_faults: NodeFaults
     seconds: float
     namespace: str = field(default="", init=False)
-    kind: str = field(default="cluster-power-off", init=False)
     unstoppable = "with all nodes powered off, no observer is left to check the stop conditions"
     _node_names: list[str] = field(default_factory=list, init=False)
 

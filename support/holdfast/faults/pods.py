@@ -3,14 +3,16 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 from hamcrest import equal_to
 
 from holdfast.base.waiting import Deadline
+from holdfast.faults import effects
 from holdfast.faults.base import NothingToRevert
 from holdfast.faults.processes import require_pod_ready
 from holdfast.faults.proof import wait_for_evidence
+from holdfast.faults.spec import BaseFault, DryRunner, DryRunTarget, FaultSpec
 from holdfast.kube.admission import raise_only_denials
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import ApiError
@@ -20,25 +22,41 @@ from holdfast.kube.rbac import Permission
 # Grace period of a forced deletion. With 0 the API server forgets the pod at once, and a successor of the same name
 # could open files that the old one still writes. The processes get no more time either way.
 FORCED_GRACE_PERIOD_S = 1
+DELETE_PODS = Permission("delete", "pods")
+_EVICT_PODS = Permission("create", "pods", subresource="eviction")
+
+
+def dry_run_deletion(runner: DryRunner, target: DryRunTarget) -> None:
+    runner.request(
+        f"the deletion of {target.pod}", DELETE_PODS, lambda dry: dry.delete("pods", target.pod, target.namespace)
+    )
+
+
+def _dry_run_eviction(runner: DryRunner, target: DryRunTarget) -> None:
+    runner.request(f"the eviction of {target.pod}", _EVICT_PODS, lambda dry: dry.evict(target.pod, target.namespace))
 
 
 @dataclass(slots=True)
-class PodDeleted(NothingToRevert):
+class PodDeleted(BaseFault, NothingToRevert):
     """Deletes a pod, with its own grace period or by force."""
+
+    spec = FaultSpec(
+        kind="pod-deleted",
+        mechanism="API (graceful delete)",
+        effects=effects.DELETES_POD,
+        permissions=(DELETE_PODS,),
+        dry_run=dry_run_deletion,
+    )
 
     namespace: str
     pod: str
     by_force: bool = False
-    kind: str = field(default="pod-deleted", init=False)
     why: str = field(default="the pod's controller creates a replacement", init=False)
     _uid: str = field(default="", init=False)
 
     @property
     def target(self) -> str:
         return f"{self.namespace}/{self.pod} ({'by force' if self.by_force else 'graceful'})"
-
-    def rights(self) -> Sequence[Permission]:
-        return [Permission("delete", "pods", self.namespace)]
 
     def precheck(self, cluster: Cluster) -> str:
         """Raise Refusal unless the pod is Ready. Save its uid, and return that as text for the fault's record."""
@@ -61,21 +79,19 @@ class PodDeleted(NothingToRevert):
 
 
 @dataclass(slots=True)
-class PodsDeleted(NothingToRevert):
+class PodsDeleted(BaseFault, NothingToRevert):
     """Deletes several pods gracefully as one fault, because the others may become unready once the first is gone."""
+
+    spec = replace(PodDeleted.spec, kind="pods-deleted")
 
     namespace: str
     pods: Sequence[str]
-    kind: str = field(default="pods-deleted", init=False)
     why: str = field(default="the pods' controllers create replacements", init=False)
     _deletions: Sequence[PodDeleted] = field(default=(), init=False)
 
     @property
     def target(self) -> str:
         return f"{self.namespace}/{', '.join(self.pods)} (graceful)"
-
-    def rights(self) -> Sequence[Permission]:
-        return [Permission("delete", "pods", self.namespace)]
 
     def precheck(self, cluster: Cluster) -> str:
         """Raise Refusal unless all pods are Ready. Return their names and uids as text for the fault's record."""
@@ -102,16 +118,23 @@ _EVICTION_RETRY_TIMEOUT_S = 15.0  # the API server asks for pauses of up to 10 s
 
 
 @dataclass(slots=True)
-class PodsEvicted(NothingToRevert):
+class PodsEvicted(BaseFault, NothingToRevert):
     """Evicts several pods back to back, before any can be replaced.
 
     A refusal by a PodDisruptionBudget is not an error: `refused` records its message, by pod. Any other 429 is
     retried, and `delayed` lists those pods.
     """
 
+    spec = FaultSpec(
+        kind="pods-evicted",
+        mechanism="API (eviction)",
+        effects=effects.EVICTS_POD,
+        permissions=(_EVICT_PODS,),
+        dry_run=_dry_run_eviction,
+    )
+
     namespace: str
     pods: Sequence[str]
-    kind: str = field(default="pods-evicted", init=False)
     why: str = field(default="the pods' controllers create replacements", init=False)
     refused: dict[str, str] = field(default_factory=dict, init=False)
     delayed: set[str] = field(default_factory=set, init=False)
@@ -120,9 +143,6 @@ class PodsEvicted(NothingToRevert):
     @property
     def target(self) -> str:
         return f"{self.namespace}/{', '.join(self.pods)}"
-
-    def rights(self) -> Sequence[Permission]:
-        return [Permission("create", "pods", self.namespace, "eviction")]
 
     def precheck(self, cluster: Cluster) -> str:
         """Raise Refusal unless all pods are Ready. Return their names and uids as text for the fault's record."""

@@ -9,10 +9,12 @@ from hamcrest import equal_to
 
 from holdfast.base.errors import unsafe_target
 from holdfast.clients.reachability import ConnectionOutcome, ConnectionTarget, try_targets, try_tcp_connects
+from holdfast.faults import effects
 from holdfast.faults.changes import SpecChange, reverted_object_names
 from holdfast.faults.intents import Remedy
 from holdfast.faults.processes import ContainerRef, execute
 from holdfast.faults.proof import FaultFailed, wait_for_evidence
+from holdfast.faults.spec import EXEC_IN_PODS, BaseFault, DryRunner, DryRunTarget, FaultSpec
 from holdfast.kube import Json
 from holdfast.kube.client import Cluster
 from holdfast.kube.rbac import Permission
@@ -31,12 +33,31 @@ class ConnectionKill:
     command: Sequence[str]
 
 
+def _dry_run_patches(runner: DryRunner, target: DryRunTarget) -> None:
+    """Patch each NetworkPolicy with its own ingress rules, because only the fault knows which rule it would remove."""
+
+    def patch_all(dry: Cluster) -> None:
+        for body in dry.list(_KIND, target.namespace):
+            if rules := body["spec"].get("ingress"):
+                dry.patch(_KIND, body["metadata"]["name"], {"spec": {"ingress": rules}}, target.namespace)
+
+    runner.request("a change of the NetworkPolicies", Permission("patch", _KIND), patch_all)
+
+
 @dataclass(slots=True)
-class PolicyPartition:
+class PolicyPartition(BaseFault):
     """Changes the destination pods' NetworkPolicies so that they block the source pods for `seconds`.
 
     A policy affects only new connections; `connection_kills` kills the established ones once it is enforced.
     """
+
+    spec = FaultSpec(
+        kind="parts-cut-off",
+        mechanism="API (NetworkPolicy), exec in the database",
+        effects=effects.DISTURBS_NETWORK,
+        permissions=(Permission("patch", _KIND), EXEC_IN_PODS),
+        dry_run=_dry_run_patches,
+    )
 
     places: Sequence[ContainerRef]  # the pods that are cut off
     source_labels: Mapping[str, str]
@@ -44,7 +65,6 @@ class PolicyPartition:
     destination_labels: Mapping[str, str]
     connection_kills: Sequence[ConnectionKill]
     seconds: float
-    kind: str = field(default="parts-cut-off", init=False)
     _policies: list[SpecChange] = field(default_factory=list, init=False)
 
     @property
@@ -56,9 +76,6 @@ class PolicyPartition:
     @property
     def namespace(self) -> str:
         return self.places[0].namespace
-
-    def rights(self) -> Sequence[Permission]:
-        return [Permission("patch", _KIND, self.namespace), Permission("create", "pods", self.namespace, "exec")]
 
     def precheck(self, cluster: Cluster) -> str:
         """Check that NetworkPolicies admit the traffic and that it flows.

@@ -10,10 +10,12 @@ from hamcrest.core.matcher import Matcher
 
 from holdfast.base.errors import unsafe_target
 from holdfast.base.waiting import Deadline
+from holdfast.faults import effects
 from holdfast.faults.changes import SpecChange, reverted_object_names
 from holdfast.faults.guards import reject_paused
 from holdfast.faults.intents import ByDeletion, Remedy
 from holdfast.faults.proof import FaultFailed, wait_for_evidence
+from holdfast.faults.spec import BaseFault, FaultSpec
 from holdfast.kube import Json
 from holdfast.kube.admission import denial_message, not_admitted
 from holdfast.kube.client import Cluster
@@ -34,8 +36,21 @@ _IMAGE_PULL_FAILURES = (
 
 
 @dataclass(slots=True)
-class RolloutFault:
+class RolloutFault(BaseFault):
     """Applies a strategic merge patch to the pod template; the janitor restores it after `seconds`."""
+
+    spec = FaultSpec(
+        kind="released",
+        mechanism="API (rollout)",
+        effects=effects.EVICTS_POD,
+        permissions=(
+            Permission("patch", _DEPLOYMENTS),
+            Permission("patch", "statefulsets"),
+            Permission("delete", _REPLICA_SETS),
+            Permission("delete", "pods"),
+        ),
+        dry_run=lambda runner, target: runner.rollout(*target.workload(), target.rollout_patch()),
+    )
 
     namespace: str
     deployment: str
@@ -46,7 +61,6 @@ class RolloutFault:
     other_workloads: Sequence[str] = field(default=(), kw_only=True)  # more workloads of that kind to roll out together
     # Whether the version is meant to fail. A label is worse: GitOps leaves it behind, and so replaces all the pods.
     defective: bool = field(default=False, kw_only=True)
-    kind: str = field(default="released", init=False)
     _changes: Sequence[SpecChange] = field(default=(), init=False)  # one for each object
     _earlier_replica_sets: Sequence[str] = field(default=(), init=False)
 

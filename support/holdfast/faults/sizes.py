@@ -9,10 +9,12 @@ from hamcrest import equal_to
 
 from holdfast.base.errors import unsafe_target
 from holdfast.base.waiting import Deadline
+from holdfast.faults import effects
 from holdfast.faults.changes import SpecChange, reverted_object_names
 from holdfast.faults.intents import Remedy
 from holdfast.faults.janitor_agent.restoring import fields_of, is_ours
 from holdfast.faults.proof import FaultFailed, wait_for_evidence
+from holdfast.faults.spec import BaseFault, DryRunner, DryRunTarget, FaultSpec
 from holdfast.kube import Json
 from holdfast.kube.client import Cluster
 from holdfast.kube.rbac import Permission
@@ -28,13 +30,21 @@ def replica_count_change(namespace: str, kind: str, body: Json, size: int) -> Sp
 
 
 @dataclass(slots=True)
-class ReplicasSet:
+class ReplicasSet(BaseFault):
     """Scales a Deployment that an HPA controls."""
+
+    spec = FaultSpec(
+        kind="size-set",
+        mechanism="API (replicas)",
+        effects=effects.RESIZES_WORKLOAD,
+        # The Deployment itself is patched to restore its field managers.
+        permissions=(Permission("patch", "deployments", subresource="scale"), Permission("patch", "deployments")),
+        dry_run=lambda runner, target: runner.scaling(*target.workload(), lambda replicas: replicas + 1, "scale"),
+    )
 
     namespace: str
     name: str
     size: int
-    kind: str = field(default="size-set", init=False)
     seconds: float = field(default=0.0, init=False)
     corrected_within: float = field(default=_CORRECTION_TIMEOUT_S, init=False)
     _change: SpecChange = field(init=False, repr=False, compare=False)
@@ -46,10 +56,6 @@ class ReplicasSet:
     @property
     def target(self) -> str:
         return f"{self.namespace}/{self.name} ({self.size} replicas)"
-
-    def rights(self) -> Sequence[Permission]:
-        """Return the permissions to patch the scale subresource, and the Deployment to restore its field managers."""
-        return [Permission("patch", "deployments", self.namespace, subresource) for subresource in ("scale", "")]
 
     def precheck(self, cluster: Cluster) -> str:
         """Save the replica count. Raise Refusal if it already equals the new one."""
@@ -104,9 +110,22 @@ class ReplicasSet:
         return f"{self.name} has {size} replicas"
 
 
+def _dry_run_scale_down(runner: DryRunner, target: DryRunTarget) -> None:
+    if target.hits_all_pods:  # to stop one pod, its workload may choose another fault
+        runner.scaling(*target.workload(), lambda _: 0)
+
+
 @dataclass(slots=True)
-class ScaledDown:
+class ScaledDown(BaseFault):
     """Scales a Deployment or StatefulSet down to `remaining_replicas` until reverted."""
+
+    spec = FaultSpec(
+        kind="instances-stopped",
+        mechanism="API (scale down by one)",
+        effects=effects.EVICTS_POD,
+        permissions=(Permission("patch", "deployments"), Permission("patch", "statefulsets")),
+        dry_run=_dry_run_scale_down,
+    )
 
     namespace: str
     workload: str  # its kind, such as deployments
@@ -114,7 +133,6 @@ class ScaledDown:
     pods: Sequence[str]  # the pods that will be removed
     seconds: float
     remaining_replicas: int = 0
-    kind: str = field(default="instances-stopped", init=False)
     _change: SpecChange = field(init=False, repr=False, compare=False)
 
     @property

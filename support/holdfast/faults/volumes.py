@@ -9,10 +9,12 @@ from hamcrest import equal_to, greater_than
 
 from holdfast.base.errors import Refusal, unsafe_target
 from holdfast.base.waiting import Deadline
+from holdfast.faults import effects
 from holdfast.faults.intents import InContainer, Remedy
 from holdfast.faults.node_agent.program import mounts
 from holdfast.faults.processes import ContainerRef, ExecFault, container_state
 from holdfast.faults.proof import FaultFailed, wait_for_evidence
+from holdfast.faults.spec import EXEC_IN_PODS, BaseFault, FaultSpec
 from holdfast.kube import Json
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import ApiError
@@ -53,16 +55,22 @@ class _DiskUsage:
 
 
 @dataclass(slots=True)
-class VolumeFull(ExecFault):
+class VolumeFull(ExecFault, BaseFault):
     """Fills the PVC that a container mounts at `folder`, for `seconds`.
 
     The PVC must have a file system of its own, or this could fill the node's disk or other volumes.
     """
 
+    spec = FaultSpec(
+        kind="volume-full",
+        mechanism="exec (fills the volume)",
+        effects=effects.MAY_CRASH_CONTAINER,
+        permissions=(EXEC_IN_PODS,),
+    )
+
     place: ContainerRef
     folder: str  # the volume's mount path
     seconds: float
-    kind: str = field(default="volume-full", init=False)
     _claim: str = field(default="", init=False)
     _usage_after_fill: _DiskUsage | None = field(default=None, init=False)
 

@@ -5,14 +5,16 @@ A `Victim` is a target that steps can name, with the phrases for what can happen
 A `Fault` injects itself, proves its effect and reverts itself. `holdfast.inject` runs it after the safety guards.
 `workload.lost(pod, PodLoss.CRASH)` builds one of the three faults that take a pod down.
 
-A new kind of `Fault` needs a `Means("how it is done", ("its-kind",))`. Define each phrase of a `Victim` with
-`incident_action(function).hitting(Hit(...))`, so that `holdfast profile check` can list it.
+A new kind of fault subclasses `BaseFault`, and declares its `effects` in a `FaultSpec`. Define each phrase of a
+`Victim` with `incident_action(function).hitting(Hit(Means.of(MyFault.spec), ...))`, so that `holdfast profile check`
+can list it.
 """
 
-from holdfast.faults import means
+from holdfast.faults import effects, means
 from holdfast.faults.base import Fault, NothingToRevert
 from holdfast.faults.means import Means
 from holdfast.faults.proof import FaultFailed
+from holdfast.faults.spec import BaseFault, FaultSpec
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import ApiError, NotFound
 from holdfast.kube.rbac import Permission
@@ -22,9 +24,11 @@ from holdfast.scenario.platform.workloads import PodLoss
 
 __all__ = [
     "ApiError",
+    "BaseFault",
     "Cluster",
     "Fault",
     "FaultFailed",
+    "FaultSpec",
     "Hit",
     "Means",
     "NotFound",
@@ -33,6 +37,7 @@ __all__ = [
     "PodLoss",
     "Victim",
     "Whom",
+    "effects",
     "incident_action",
     "means",
     "run",

@@ -18,7 +18,7 @@ from holdfast.faults.processes import ContainerRef
 from holdfast.faults.sizes import replica_count_change
 from holdfast.kube import ApiError, Cluster, Json
 from holdfast.kube.admission import denial_message, not_admitted, pod_of, skip_if_denied
-from holdfast.kube.rbac import is_cluster_admin
+from holdfast.kube.rbac import Permission, is_cluster_admin
 from holdfast.observer import agents, load, probe_pods, token
 from holdfast.observer.install import MANAGED, NAMESPACE, OTHER_IMAGE, has_namespace
 from holdfast.observer.instances import SharedWorkload
@@ -142,10 +142,10 @@ class DryRuns:
 
         self._run_once(dry_run, "ephemeral", str(place))
 
-    def deletion(self, pod: str) -> None:
-        """Dry-run the deletion of a pod. Raise Skipped if it is denied."""
-        if self._may("delete", "pods", self._namespace):
-            self._dry_run_change(f"the deletion of {pod}", lambda: self._dry.delete("pods", pod, self._namespace))
+    def request(self, description: str, permission: Permission, send: Callable[[Cluster], object]) -> None:
+        """Call `send` with a dry-run client, if the account has the permission. Raise Skipped if it is denied."""
+        if self._may(permission.verb, permission.kind, self._namespace, permission.subresource):
+            self._dry_run_change(description, lambda: send(self._dry))
 
     def replacement(self, pod: str) -> None:
         """Dry-run the creation of a pod like this one. Raise Skipped if it is denied."""
@@ -154,11 +154,6 @@ class DryRuns:
             require_admitted_replacements(self._live, self._namespace, [self._live.get("pods", pod, self._namespace)])
 
         self._run_once(dry_run, "replacement", self._namespace, pod)
-
-    def eviction(self, pod: str) -> None:
-        """Dry-run the eviction of a pod. Raise Skipped if it is denied."""
-        if self._may("create", "pods", self._namespace, "eviction"):
-            self._dry_run_change(f"the eviction of {pod}", lambda: self._dry.evict(pod, self._namespace))
 
     def rollout(self, kind: str, name: str, template: Json) -> None:
         """Dry-run a patch of a workload's pod template. Raise Skipped if it is denied."""
@@ -183,22 +178,6 @@ class DryRuns:
 
         if self._may("patch", kind, self._namespace):
             self._dry_run_change(f"scaling {name}", dry_run, subresource, str(size(2)))
-
-    def network_policies(self) -> None:
-        """Dry-run a patch of each NetworkPolicy that has ingress rules. Raise Skipped if it is denied.
-
-        The patch changes nothing, because only the fault knows which rule it would remove.
-        """
-
-        def dry_run() -> None:
-            for body in self._live.list("networkpolicies", self._namespace):
-                if rules := body["spec"].get("ingress"):
-                    self._dry.patch(
-                        "networkpolicies", body["metadata"]["name"], {"spec": {"ingress": rules}}, self._namespace
-                    )
-
-        if self._may("patch", "networkpolicies", self._namespace):
-            self._dry_run_change("a change of the NetworkPolicies", dry_run)
 
     def record_unchecked(self, error: ApiError) -> None:
         """Add an error to `unchecked` if the API server or a webhook did not respond, or does not support dry runs."""

@@ -5,19 +5,23 @@ rbac.yaml divides them into permission groups, such as `faults` or `metrics`.
 
 from __future__ import annotations
 
+import pkgutil
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import cache
+from importlib import import_module
 from itertools import chain
 from pathlib import Path
 from typing import Any
 
 import yaml
 
+import holdfast.faults
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.feature_files import features_that_may_run
 from holdfast.base.yaml_files import read_shipped
 from holdfast.faults import drain, janitor
+from holdfast.faults.spec import FaultSpec
 from holdfast.kube import Cluster
 from holdfast.kube.rbac import Permission, find_missing_permissions, is_cluster_admin
 from holdfast.observer.install import NAMESPACE
@@ -225,9 +229,21 @@ def _with_optional_groups(groups: Iterable[str]) -> list[str]:
 
 @cache
 def _load_table() -> Mapping[str, Mapping[str, Mapping[str, list[str]]]]:
-    """Load rbac.yaml: permission group -> scope -> verbs -> resources."""
+    """Load rbac.yaml, and add what the faults declare: permission group -> scope -> verbs -> resources."""
     table: Mapping[str, Any] = read_shipped(_TABLE)
+    for spec in _shipped_fault_specs():
+        for permission in spec.permissions:
+            resource = f"{permission.kind}/{permission.subresource}".removesuffix("/")
+            table["faults"]["system"].setdefault(permission.verb, []).append(resource)
     return table
+
+
+def _shipped_fault_specs() -> Iterator[FaultSpec]:
+    """Yield the record of each fault class in the modules of `faults/`, so that a new fault is listed nowhere else."""
+    for module in pkgutil.iter_modules(holdfast.faults.__path__, "holdfast.faults."):
+        for value in vars(import_module(module.name)).values():
+            if isinstance(value, type) and isinstance(spec := getattr(value, "spec", None), FaultSpec):
+                yield spec
 
 
 def _namespaces_by_scope(profile: Profile) -> dict[str, str | None]:

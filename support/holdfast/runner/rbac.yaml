@@ -70,11 +70,8 @@ tidying:  # optional. Without it, the observer's token is kept in a ConfigMap, a
     list: [deployments]
 
 faults:  # scenarios tagged @disruptive or @destructive
-  system:
+  system:  # each fault adds the `permissions` of its `FaultSpec`
     get: [networkpolicies]
-    patch: [deployments, deployments/scale, statefulsets, networkpolicies]
-    create: [pods/eviction]
-    delete: [pods, replicasets]  # the ReplicaSet of a rollout that could not start
     list create patch: [roles, rolebindings]  # for the janitor, which reverts faults here
   own:
     get list create patch delete: [configmaps, leases]  # fault records and heartbeats

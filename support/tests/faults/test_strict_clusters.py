@@ -16,8 +16,9 @@ from holdfast.faults.crashes.ephemeral import pull_warning
 from holdfast.faults.guards import Guards
 from holdfast.faults.janitor_agent.api import HttpApi
 from holdfast.faults.node_agent.job import ArmedJob, agent_pod_settings
-from holdfast.faults.pods import PodsDeleted
+from holdfast.faults.pods import PodsDeleted, PodsEvicted
 from holdfast.faults.proof import FaultFailed
+from holdfast.faults.spec import DryRunTarget
 from holdfast.kube import ApiError, Cluster
 from holdfast.kube.admission import NotAdmitted, denial_message
 from holdfast.observer import agents
@@ -97,7 +98,7 @@ def test_the_check_reports_a_dry_run_that_admission_did_not_answer(status, messa
     api = FakeApi()
     api.failing["eviction"] = ApiError(status, "refused", message)
     dry = DryRuns(api.cluster(), ObserverSection(), "shop")
-    dry.eviction("db-0")
+    PodsEvicted.spec.dry_run(dry, DryRunTarget("shop", "db-0", "one", False, tuple, dict))
     assert any(message in line for line in dry.unchecked) == is_reported
 
 

@@ -84,8 +84,11 @@ holdfast/faults/node_agent/program/agent.py:
   operations: drop
   fault: injects, rehearses or reverts it
 holdfast/faults/pods.py:
-  operations: .delete, .evict, .evict
+  operations: .delete, .delete, .evict, .evict, .evict
   fault: injects, rehearses or reverts it
+holdfast/faults/policies.py:
+  operations: .patch
+  dry run: its own ingress rules
 holdfast/faults/releases.py:
   operations: .apply, .delete
   fault: only a ReplicaSet that is new and has the fault's template
@@ -137,9 +140,6 @@ holdfast/report/listener.py:
 holdfast/report/redaction.py:
   operations: .apply
   harmless: changes only the report
-holdfast/runner/dry_runs.py:
-  operations: .delete, .evict, .patch
-  dry run: all of them
 holdfast/runner/in_cluster/job.py:
   operations: .delete
   own place: the Job that this run has created, and its pods

@@ -29,6 +29,7 @@ from holdfast.faults.processes import ContainerRef, ProcessesFrozen
 from holdfast.faults.releases import RolloutFault
 from holdfast.kube.workloads import ZONE
 from holdfast.profiles import Profile, load_profile
+from holdfast.profiles.overrides import Allow
 from holdfast.profiles.systems import SYSTEMS
 from holdfast.runner import hooks, step_faults, vocabulary
 from holdfast.runner.feature_targets import FeatureTarget, substitute_store
@@ -156,9 +157,10 @@ def attempt(
         made.add_workload(api, "Deployment", name, {}, 2)
     for number, zone in enumerate("aab"):
         api.put("nodes", f"machine-{number}", metadata={"labels": {ZONE: zone}})
+    opted_in = PROFILE.model_copy(update={"allow": Allow(node_agent="a test", cordon="a test")})
     with vocabulary.temporary_scope(scope_of(PROFILE)):
         world, runner = (
-            world_of(api, PROFILE, subject, powered=powered),
+            world_of(api, opted_in, subject, powered=powered),
             mock.Mock(**{"inject.return_value.proof": "seen"}),
         )
         when('the team deletes a pod of "{name}"', hits=lambda _, name: [Hit(means.DELETE, Whom.ONE, name)])(

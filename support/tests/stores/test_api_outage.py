@@ -8,7 +8,7 @@ import pytest
 
 from holdfast.base.errors import Skipped, Unknown
 from holdfast.kube import ApiError
-from holdfast.scenario.guards.pod_data.effects import may_restart
+from holdfast.scenario.guards.pod_data.guard import restarts_container
 from holdfast.stores.postgres import api_outage
 from holdfast.stores.postgres.managers.patroni.rules import check_configuration
 from support.tests.fakes.faults_fakes import FakeCluster
@@ -72,4 +72,4 @@ def test_another_address_of_the_api_needs_a_lease_as_proof(monkeypatch, host, re
 
 def test_the_data_guard_expects_a_liveness_probe_to_fail_without_the_api(monkeypatch):
     fault, pod = fault_for(monkeypatch, {"livenessProbe": {"httpGet": {"port": 8000}}})
-    assert may_restart(fault, pod, "postgres")
+    assert restarts_container(fault, pod, "postgres")

@@ -24,11 +24,12 @@ from holdfast.failover.external.opt_in import UNSTOPPABLE, why_store_cannot_fail
 from holdfast.failover.external.store import Identity, NoAnswer, OutsideStore, outside_store_of
 from holdfast.failover.failover import require_write_downtime_within
 from holdfast.failover.health_checks import reject_data_loss_risk
-from holdfast.faults import means
+from holdfast.faults import effects
 from holdfast.faults.base import NothingToRevert
+from holdfast.faults.means import Means
 from holdfast.faults.proof import FaultFailed
+from holdfast.faults.spec import BaseFault, FaultSpec
 from holdfast.kube import Cluster
-from holdfast.kube.rbac import Permission
 from holdfast.report.attach import attach_text
 from holdfast.report.caveats import attach_caveat
 from holdfast.scenario.incident import Incident
@@ -87,7 +88,7 @@ def declare_provider_failover(system: Installation, name: str) -> Hit:
 
     The safety checks and `holdfast profile check` use it to see in advance what a step would do.
     """
-    return Hit(means.PROVIDER, Whom.OTHER, name, target=f"the primary at {system.profile.stores[name].name}")
+    return Hit(PROVIDER, Whom.OTHER, name, target=f"the primary at {system.profile.stores[name].name}")
 
 
 def require_failover_allowed(world: World, noun: str) -> OutsideStore:
@@ -138,11 +139,18 @@ def describe_poll(result: PollResult) -> str:
 
 
 @dataclass(slots=True)
-class ProviderFailoverFault(NothingToRevert):
+class ProviderFailoverFault(BaseFault, NothingToRevert):
     """Runs the profile's `fail_over`.
 
     `inject` waits for both the end of the command and its effect, because a cloud's command may return much earlier.
     """
+
+    spec = FaultSpec(
+        kind="provider-failover",
+        mechanism="the profile's command (fail_over)",
+        effects=effects.MAY_CRASH_CONTAINER,
+        permissions=(),
+    )
 
     namespace: str
     host: str
@@ -154,7 +162,6 @@ class ProviderFailoverFault(NothingToRevert):
     before_poll: Callable[[float], None] = lambda _: None  # gets the elapsed seconds before each poll; may raise
     clock: Clock = SYSTEM_CLOCK
     restart_is_failover: bool = False
-    kind: str = field(default=means.PROVIDER.kinds[0], init=False)
     why: str = field(default="either server may be the primary, so a failover is not reverted", init=False)
     unstoppable: str = field(default=UNSTOPPABLE, init=False)
     effect: _FailoverEvidence = field(init=False)  # set by `precheck`
@@ -163,10 +170,6 @@ class ProviderFailoverFault(NothingToRevert):
     def target(self) -> str:
         """The host name of the external store that is failed over."""
         return self.host
-
-    def rights(self) -> Sequence[Permission]:
-        """Return no Kubernetes permissions, because the failover command runs on the local machine."""
-        return []
 
     def precheck(self, cluster: Cluster) -> str:
         """Raise Refusal unless repeated connections all reach the same primary. Return a description of it."""
@@ -438,3 +441,6 @@ def require_no_corruption(world: World, noun: str) -> None:
         raise Broken(Explanation(f"The {noun} came back empty.", observations=[loss], advice=Advice(look_at=(hint,))))
     if incident.lost:
         attach_caveat(f"The {noun} at {host} has lost {incident.lost} confirmed writes in its failover.")
+
+
+PROVIDER = Means.of(ProviderFailoverFault.spec)

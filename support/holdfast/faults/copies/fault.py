@@ -8,12 +8,13 @@ from dataclasses import dataclass, field
 from hamcrest import equal_to
 
 from holdfast.base.waiting import Deadline
-from holdfast.faults import janitor
+from holdfast.faults import effects, janitor
 from holdfast.faults.copies import isolation, refusals
 from holdfast.faults.copies.objects import kind_and_name, resource_type_of, with_copy_label
 from holdfast.faults.intents import ByRemoval
 from holdfast.faults.janitor_agent.removing import CLAIMS, POLICIES, has_copy_label
 from holdfast.faults.proof import FaultFailed, wait_for_evidence
+from holdfast.faults.spec import BaseFault, FaultSpec
 from holdfast.kube import ApiError, Cluster, Json
 from holdfast.kube.admission import denial_message
 from holdfast.kube.errors import Forbidden
@@ -26,11 +27,18 @@ _CREATED_FIRST = ("NetworkPolicy", "ServiceAccount", "Secret", "ConfigMap", "Per
 
 
 @dataclass(slots=True)
-class RestoredCopyFault:
+class RestoredCopyFault(BaseFault):
     """Creates the objects of a restored backup, isolated by a NetworkPolicy, and deletes them on revert.
 
     It does not affect the live store.
     """
+
+    spec = FaultSpec(
+        kind="copy-restored",
+        mechanism="API (a fenced copy in a namespace of its own)",
+        effects=effects.NONE,
+        permissions=(),  # those in the copy's namespace are the group `restores` of rbac.yaml
+    )
 
     live_namespace: str
     place: str  # the namespace for the copy
@@ -43,7 +51,6 @@ class RestoredCopyFault:
     live_labels: Mapping[str, str] = field(default_factory=dict)  # the labels of the live store's pods, if it has any
     external_addresses: Sequence[str] = ()  # the addresses of a live store outside the cluster
     aimed_at: Sequence[str] = field(default=(), kw_only=True)  # the workloads of the live store
-    kind: str = field(default="copy-restored", init=False)
     seconds: float = field(default=0.0, init=False)
     hits_nothing: bool = field(default=True, init=False)
     _preexisting_claims: set[str] = field(default_factory=set, init=False)

@@ -3,16 +3,17 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from typing import ClassVar
 
 from hamcrest import equal_to
 
 from holdfast.base.explanation import Explanation
 from holdfast.base.waiting import Deadline
+from holdfast.faults import effects
 from holdfast.faults.crashes.ephemeral import status_of
 from holdfast.faults.node_agent.effects import network_plan
-from holdfast.faults.node_agent.fault import AgentFault
+from holdfast.faults.node_agent.fault import AgentFault, node_agent_spec
 from holdfast.faults.proof import FaultFailed, wait_for_evidence
 from holdfast.kube import Cluster, Json
 from holdfast.kube.meshes import containers_without_sidecars
@@ -39,9 +40,12 @@ class Destination:
 class DependencyDisturbed(AgentFault):
     """Delays the answers to these pods' calls by `delay_s` seconds. If that is 0, the calls get no answer at all."""
 
+    spec = node_agent_spec(
+        "dependency-disturbed", "nftables, only calls to the dependency", effects.MAY_CRASH_CONTAINER
+    )
+
     destination: Destination
     delay_s: float = 0.0
-    kind: str = field(default="dependency-disturbed", init=False)
     effect: ClassVar[str] = "dependency"
 
     @property

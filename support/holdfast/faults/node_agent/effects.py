@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from typing import Any, ClassVar
 
 from holdfast.base.errors import Skipped
+from holdfast.faults import effects
 from holdfast.faults.crashes.ephemeral import status_of
-from holdfast.faults.node_agent.fault import AgentFault
+from holdfast.faults.node_agent.fault import AgentFault, node_agent_spec
 from holdfast.faults.node_agent.program.network import API, DNS, KUBELET
 from holdfast.faults.processes import ContainerRef
 from holdfast.faults.volumes import describe_claim_mount
@@ -61,12 +62,13 @@ def network_plan(pod: Json, witnesses: Sequence[Witness]) -> Json:
 class PodsCutOff(AgentFault):
     """Drops the packets of these pods that match `rules`, including those of established connections."""
 
+    spec = node_agent_spec("packets-dropped", "nftables", effects.DISTURBS_NETWORK)
+
     description: str  # for messages
     rules: Sequence[Json]
     witnesses: Sequence[Witness] = DEFAULT_WITNESSES
     probed: bool = True  # whether the kubelet's probes still arrive
     isolating: bool = False  # whether they lose all their peers, so that a store has to fail over
-    kind: str = field(default="packets-dropped", init=False)
     effect: ClassVar[str] = "drop"
 
     @property
@@ -98,8 +100,9 @@ class PodsCutOff(AgentFault):
 class PacketsDelayed(AgentFault):
     """Delays every outgoing packet of these pods by `delay_s` seconds."""
 
+    spec = node_agent_spec("packets-delayed", "netem", effects.DISTURBS_NETWORK)
+
     delay_s: float
-    kind: str = field(default="packets-delayed", init=False)
     effect: ClassVar[str] = "delay"
 
     @property
@@ -116,8 +119,9 @@ class PacketsDelayed(AgentFault):
 class ContainersFrozen(AgentFault):
     """Freezes all processes of one container in each pod. This needs no tools in the container's image."""
 
+    spec = node_agent_spec("containers-frozen", "ptrace", effects.FREEZES_CONTAINER)
+
     container: str
-    kind: str = field(default="containers-frozen", init=False)
     effect: ClassVar[str] = "freeze"
 
     @property
@@ -134,9 +138,10 @@ class ContainersFrozen(AgentFault):
 class VolumesFilled(AgentFault):
     """Fills the PersistentVolumeClaim that a container mounts at `folder`."""
 
+    spec = node_agent_spec("volume-full", "fills the volume", effects.MAY_CRASH_CONTAINER)
+
     container: str
     folder: str
-    kind: str = field(default="volume-full", init=False)
     effect: ClassVar[str] = "fill"
 
     @property

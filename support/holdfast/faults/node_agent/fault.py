@@ -5,7 +5,7 @@ from __future__ import annotations
 import contextlib
 import re
 import threading
-from abc import ABC, abstractmethod
+from abc import abstractmethod
 from collections.abc import Callable, Iterable, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field
@@ -15,9 +15,11 @@ from hamcrest import equal_to
 
 from holdfast.base.errors import Refusal, Skipped, unsafe_target
 from holdfast.base.waiting import Deadline
+from holdfast.faults.effects import Effects
 from holdfast.faults.intents import Remedy
 from holdfast.faults.node_agent.job import ArmedJob, agent_pod_settings
 from holdfast.faults.proof import FaultFailed, wait_for_evidence
+from holdfast.faults.spec import BaseFault, FaultSpec, OptIn
 from holdfast.kube import ApiError, Cluster, Json
 from holdfast.kube.rbac import Permission
 from holdfast.kube.references import describe_all, resolve
@@ -49,6 +51,21 @@ def why_no_agent(profile: Profile) -> str:
     return ""
 
 
+NODE_AGENT = OptIn("skipped: no node agent", why_no_agent)
+
+
+def node_agent_spec(kind: str, tool: str, effects: Effects) -> FaultSpec:
+    """Return the record of a fault that the node agent injects. Its permissions are in holdfast's own namespace."""
+    return FaultSpec(
+        kind=kind,
+        mechanism=f"node agent ({tool})",
+        effects=effects,
+        permissions=(),
+        opt_in=NODE_AGENT,
+        dry_run=lambda runner, target: runner.node_agent(target.node),
+    )
+
+
 @dataclass(frozen=True, slots=True)
 class JobSettings:
     """The run that owns the Jobs of a fault, and the source of their image."""
@@ -58,7 +75,7 @@ class JobSettings:
 
 
 @dataclass
-class AgentFault(ABC):
+class AgentFault(BaseFault):
     """A fault that node agents apply to `pods` for `seconds`. A subclass supplies the parameters for each pod."""
 
     settings: JobSettings

@@ -9,8 +9,9 @@ from hamcrest import matches_regexp
 
 from holdfast.base.errors import Skipped
 from holdfast.base.waiting import Deadline
+from holdfast.faults import effects
 from holdfast.faults.crashes.ephemeral import status_of
-from holdfast.faults.node_agent.fault import AgentFault
+from holdfast.faults.node_agent.fault import AgentFault, node_agent_spec
 from holdfast.faults.proof import wait_for_evidence
 from holdfast.kube import Cluster, Json
 from holdfast.kube.quantities import container_limit
@@ -53,7 +54,8 @@ class _LimitUsedUp(AgentFault):
 class CpuStarved(_LimitUsedUp):
     """Takes almost all of a container's CPU limit, for `seconds` or until the container ends."""
 
-    kind: str = field(default="cpu-starved", init=False)
+    spec = node_agent_spec("cpu-starved", "uses up the CPU limit", effects.STARVES_CPU)
+
     effect: ClassVar[str] = "starve"
     resource: ClassVar[str] = CPU
 
@@ -62,7 +64,8 @@ class CpuStarved(_LimitUsedUp):
 class MemoryExhausted(_LimitUsedUp):
     """Fills a container's memory until the OOM killer ends it. The node agent gives up after `seconds`."""
 
-    kind: str = field(default="memory-exhausted", init=False)
+    spec = node_agent_spec("memory-exhausted", "fills the memory limit", effects.EXHAUSTS_MEMORY)
+
     effect: ClassVar[str] = "exhaust"
     resource: ClassVar[str] = MEMORY
 

@@ -10,42 +10,35 @@ from __future__ import annotations
 from collections.abc import Collection, Sequence
 
 from holdfast.base.errors import Skipped
-from holdfast.faults import means
+from holdfast.faults.effects import Effects
 from holdfast.profiles.stores import StoreSection
 from holdfast.profiles.workload import WorkloadSection
 from holdfast.scenario.platform.store_abilities import GuardsOutage, NeedsBootstrap
 from holdfast.scenario.platform.store_workload import StoreWorkload
 from holdfast.scenario.platform.workloads import Pod, WorkloadReader
 
-# Kinds of fault. A member that leaves gracefully does not cost the others their quorum.
-_GRACEFUL = {*means.EVICT.kinds, *means.DRAIN.kinds, *means.SCALE_DOWN.kinds, *means.RELEASE.kinds}
-_DELETING = {*_GRACEFUL, *means.DELETE.kinds, *means.KILL.kinds}
-_STOPPING = {*_DELETING, *means.CRASH.kinds, *means.EXHAUST.kinds, *means.POWER.kinds}
-# The servers keep running, unless a liveness probe restarts them or their group expels them.
-_SUSPENDING = {*means.FREEZE.kinds, *means.STARVE.kinds, *means.CUT_NODE.kinds}
-
 _OPT_IN = "if an operator or a script recovers it, set `recovered_by` in the store's entry of the profile"
 
 
-def require_recovery(store: StoreWorkload, fault_kind: str, pods: Sequence[Pod]) -> None:
-    """Raise Skipped if the store may need manual recovery after this kind of fault hits these ready members."""
-    stops_servers = fault_kind in _STOPPING or fault_kind not in means.KNOWN_KINDS
-    if not pods or not (stops_servers or fault_kind in _SUSPENDING):
+def require_recovery(store: StoreWorkload, effects: Effects, pods: Sequence[Pod]) -> None:
+    """Raise Skipped if the store may need manual recovery after a fault with these effects hits these ready members."""
+    # A suspended server keeps running, unless a liveness probe restarts it or its group expels it.
+    suspends_server = effects.freezes_processes or effects.isolates_node
+    if not pods or not (effects.stops_server or suspends_server):
         return
     ready = len(store.ready_pods())
     members = max(ready, store.entry.min_pods)
     survivors = max(ready - len(pods), 0)
-    if 2 * survivors > members or (survivors and fault_kind in _GRACEFUL):
+    if 2 * survivors > members or (survivors and effects.keeps_quorum):
         return
 
     bootstrap_reason = store.why_bootstrap_is_needed() if isinstance(store, NeedsBootstrap) else ""
-    deletes_pods = fault_kind in _DELETING
     is_ordinary_failover = 2 * survivors == members
-    is_ordinary_restart = members == 1 and not deletes_pods
-    if not bootstrap_reason and (is_ordinary_failover or is_ordinary_restart or not stops_servers):
+    is_ordinary_restart = members == 1 and not effects.deletes_pod
+    if not bootstrap_reason and (is_ordinary_failover or is_ordinary_restart or not effects.stops_server):
         return
 
-    finalizers = _finalizers(store, pods) if deletes_pods else []
+    finalizers = _finalizers(store, pods) if effects.deletes_pod else []
     for finalizer in finalizers:
         if finalizer in store.deadlocking_finalizers:
             raise Skipped(
@@ -68,13 +61,13 @@ def require_recovery(store: StoreWorkload, fault_kind: str, pods: Sequence[Pod])
 
 
 def require_manager_recovery(
-    reader: WorkloadReader, name: str, entry: StoreSection, fault_kind: str, pod_names: Collection[str]
+    reader: WorkloadReader, name: str, entry: StoreSection, effects: Effects, pod_names: Collection[str]
 ) -> None:
     """Raise Skipped if a fault replaces all of a store's servers or all pods of its failover manager, but not both.
 
     Sentinels that stay may know only the servers' old addresses, and new ones may not know the current primary.
     """
-    replaces_several = len(pod_names) > 1 and fault_kind in (*means.KILL.kinds, *means.DELETE.kinds)
+    replaces_several = len(pod_names) > 1 and effects.deletes_pod and not effects.keeps_quorum
     if not replaces_several or entry.recovered_by or not isinstance(entry.failover, WorkloadSection):
         return
 

@@ -12,6 +12,7 @@ from holdfast.base.explanation import Advice, Explanation
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
 from holdfast.faults.base import Fault, blast_radius_of
 from holdfast.faults.crashes.sigkill import PodsCrashed
+from holdfast.faults.means import effects_of
 from holdfast.faults.node_agent.effects import PodsCutOff
 from holdfast.findings.finding import Finding, Stops
 from holdfast.kube import ApiError
@@ -19,17 +20,9 @@ from holdfast.observer import presence
 from holdfast.observer.observer import ObserverError, RespError
 from holdfast.profiles import Profile
 from holdfast.profiles.stores import StoreSection
+from holdfast.scenario.guards.decisions import store_stops
 from holdfast.scenario.guards.outage_recovery import require_manager_recovery, require_recovery
-from holdfast.scenario.guards.pod_data.effects import (
-    DELETING,
-    EVICTING,
-    FREEZING,
-    GENTLE,
-    REPLACING,
-    SILENCING,
-    may_restart,
-)
-from holdfast.scenario.guards.pod_data.guard import erased_from_application, restart_erases_store
+from holdfast.scenario.guards.pod_data.guard import erased_from_application, restart_erases_store, restarts_container
 from holdfast.scenario.guards.replacements import require_admitted_replacements
 from holdfast.scenario.judging.blame import suggested_fixes
 from holdfast.scenario.platform.installation import Installation
@@ -169,9 +162,10 @@ def require_safe_fault(world: World, fault: Fault, hit: Sequence[Pod], consequen
         if findings := erased_from_application(world, fault, name, pod_names, nodes):
             remedy = f"{consequence.capitalize()}. {_fix_or_opt_in(profile, name)}"
             raise _unsafe_action_error(f'This fault could erase the data of "{name}"', findings, remedy)
-    if fault.kind not in GENTLE:
+    effects = effects_of(fault)
+    if effects.harms_pod:
         _protect_stores(world, fault, pods, nodes, consequence)
-    if fault.kind in REPLACING:
+    if effects.replaces_pod:
         _require_replaceable(world, pods, nodes)
 
 
@@ -206,6 +200,7 @@ def _protect_stores(
 ) -> None:
     """Raise an error if a store's settings make a fault on these pods and nodes unsafe."""
     profile = world.suite.profile
+    effects = effects_of(fault)
     reader = WorkloadReader(world.installation.cluster, profile)
 
     def hit_among(pods: Iterable[Pod]) -> list[Pod]:
@@ -214,17 +209,17 @@ def _protect_stores(
     for name, entry in profile.stores.items():
         members = [] if _hits_sidecar(fault, entry.container) else reader.ready_pods(name)
         hit_members = hit_among(members)
-        require_manager_recovery(reader, name, entry, fault.kind, _names_in(profile.namespace_of(name), hit))
+        require_manager_recovery(reader, name, entry, effects, _names_in(profile.namespace_of(name), hit))
         companions = list(_companions_with_data(reader, name, entry))
         hit_companions = hit_among(companions)
-        if fault.kind in DELETING and 1 < len(hit_companions) == len(companions):
+        if effects.deletes_pod and 1 < len(hit_companions) == len(companions):
             hit_members = members  # no member can use its data without theirs
         if not hit_members and not hit_companions:
             continue
         store = _store(world, name)
         hits_all = 0 < len(hit_members) == len(members)
         if isinstance(store, StoreWorkload):
-            require_recovery(store, fault.kind, hit_members)
+            require_recovery(store, effects, hit_members)
         for stop in _relevant_stops(fault, reader, name, entry, store, hits_all=hits_all):
             if (entry.kubernetes_namespace, entry.name, stop) in _passed_checks(world).stops:
                 continue
@@ -232,7 +227,7 @@ def _protect_stores(
             applies_to_any_member = stop is Stops.FAULTS or hits_all or hit_companions
             if findings and (applies_to_any_member or store.has_primary_among(hit_members)):
                 raise blocked_fault_error(world, store, findings, consequence)
-        evicts_gracefully = fault.kind in EVICTING and not getattr(fault, "by_force", False)
+        evicts_gracefully = effects.sends_sigterm and not getattr(fault, "by_force", False)
         if evicts_gracefully and isinstance(store, GuardsEviction):
             store.demand_evictable(hit_members)
 
@@ -258,36 +253,33 @@ def _hits_sidecar(fault: Fault, server_container: str) -> bool:
     if not targets:
         targets = [getattr(fault, "place", fault)]
     containers = {getattr(target, "container", "") for target in targets}
-    return fault.kind in (*FREEZING, "processes-killed") and containers.isdisjoint(("", server_container))
+    return effects_of(fault).spares_other_containers and containers.isdisjoint(("", server_container))
 
 
 def _relevant_stops(
     fault: Fault, reader: WorkloadReader, name: str, entry: StoreSection, store: Workload, *, hits_all: bool
 ) -> Iterator[Stops]:
     """Yield the categories of unsafe setting to check before this fault may hit the store's primary."""
-    if entry.failover:
-        yield Stops.FAULTS
-        yield Stops.PRIMARY
-        if not hits_all:
-            if _is_partition(fault, _companion_addresses(reader, name, entry)):
-                yield Stops.PARTITION
-            return  # the other members have a copy of the data
-    elif fault.kind not in SILENCING or any(
-        may_restart(fault, pod, entry.container) for pod in reader.pod_objects(name)
-    ):
-        yield Stops.PRIMARY
-    empties_all_memory = hits_all and bool(entry.failover) and isinstance(fault, PodsCrashed)
-    erases_files = fault.kind in REPLACING or any(
-        restart_erases_store(fault, store, pod) for pod in reader.pod_objects(name)
+    pods = reader.pod_objects(name)
+
+    def restart_erases_data() -> bool:
+        empties_all_memory = bool(entry.failover) and isinstance(fault, PodsCrashed)
+        return empties_all_memory or any(restart_erases_store(fault, store, pod) for pod in pods)
+
+    return store_stops(
+        effects_of(fault),
+        entry,
+        hits_all_members=hits_all,
+        partitions_members=_is_partition(fault, _companion_addresses(reader, name, entry)),
+        restarts_container=any(restarts_container(fault, pod, entry.container) for pod in pods),
+        restart_erases_data=restart_erases_data,
     )
-    if empties_all_memory or erases_files:
-        yield Stops.OUTAGE
 
 
 def _is_partition(fault: Fault, companion_addresses: Iterable[str]) -> bool:
     """Return whether the fault cuts pods off from their peers or failover manager while clients still reach them."""
     if not isinstance(fault, PodsCutOff):
-        return fault.kind == "machine-cut-off"
+        return False
     drop_rules = [rule for rule in fault.rules if rule["share"] == 1]
     drops_everything = any(rule.keys() == {"way", "share"} for rule in drop_rules)
     if drops_everything:

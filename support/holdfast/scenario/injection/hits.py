@@ -241,7 +241,7 @@ def _why_not_covered(hit: Hit, fault: Fault, system: Installation) -> str:
     may change at any moment.
     """
     blast_radius = blast_radius_of(fault)
-    if fault.kind in means.KNOWN_KINDS and fault.kind not in hit.means.kinds:
+    if not hit.means.covers(fault):
         return "the step declares a different kind of fault"
     if blast_radius.seconds > math.ceil(hit.seconds):
         return f"the fault lasts {blast_radius.seconds:g} s, but the step declares {hit.seconds:g} s"

@@ -20,6 +20,7 @@ from holdfast.faults import history
 from holdfast.faults.base import DeniedMidway, Fault, FaultRunner, Injection, LeavesTraces, Marker
 from holdfast.faults.calls import ProxyFault
 from holdfast.faults.intents import ByItself
+from holdfast.faults.means import spec_of
 from holdfast.faults.nodes import ClusterPowerOff, NodeFault
 from holdfast.faults.stop import Stopped
 from holdfast.profiles.stores import CACHE
@@ -135,6 +136,7 @@ class Injector:
         - `calm`: the seconds for which the platform must stay healthy afterwards, in place of the default.
         """
         get_declared_hits(self.world).require_covers(fault, self.system)
+        _require_opt_in(fault, self.system)
         self.runner.check_other_namespaces(fault)  # first: no opt-in for data loss would allow such a fault
         safety.require_safe_fault(self.world, fault, hit, not_injected_clause(self.world))
         runs = [*_admit_in_other_streams(self.world), *guard_of(self.world).admit_fault(runs)]
@@ -300,6 +302,12 @@ class Injector:
         """Append the id of the system's recovery promise to a message, if it has one."""
         promise_id = self.system.recovery_promise_id
         return f"{reason} ({promise_id})" if promise_id else reason
+
+
+def _require_opt_in(fault: Fault, system: Installation) -> None:
+    spec = spec_of(fault)
+    if spec and spec.opt_in and (reason := spec.opt_in.why_missing(system.profile)):
+        raise Skipped(reason)
 
 
 def _admit_in_other_streams(world: World) -> list[Marker]:

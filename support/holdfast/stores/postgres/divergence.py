@@ -6,9 +6,11 @@ from dataclasses import dataclass, field
 
 from hamcrest import equal_to
 
+from holdfast.faults import effects
 from holdfast.faults.base import NothingToRevert
 from holdfast.faults.processes import ContainerRef, ExecFault
 from holdfast.faults.proof import FaultFailed, wait_for_evidence
+from holdfast.faults.spec import EXEC_IN_PODS, BaseFault, FaultSpec
 from holdfast.kube.client import Cluster
 
 _COMMAND_TIMEOUT_S = 10.0  # the server responds on its Unix socket in milliseconds
@@ -24,15 +26,21 @@ _IN_RECOVERY = "SELECT pg_is_in_recovery();\n"
 
 
 @dataclass(slots=True)
-class DatabaseDiverged(ExecFault, NothingToRevert):
+class DatabaseDiverged(ExecFault, BaseFault, NothingToRevert):
     """A fault that commits rows only on a former primary, through its Unix socket. pg_rewind removes them."""
+
+    spec = FaultSpec(
+        kind="database-diverged",
+        mechanism="exec (rows in holdfast's table)",
+        effects=effects.MAY_CRASH_CONTAINER,
+        permissions=(EXEC_IN_PODS,),
+    )
 
     place: ContainerRef
     database: str
     table: str
     ledger: str
     rows: int
-    kind: str = field(default="database-diverged", init=False)
     why: str = field(default="pg_rewind removes the rows", init=False)
 
     @property

@@ -10,6 +10,7 @@ from holdfast.clients.reachability import ConnectionTarget
 from holdfast.failover.failover import Failover, prepare_failover
 from holdfast.failover.failures import await_successor
 from holdfast.faults import means
+from holdfast.faults.means import Means
 from holdfast.faults.node_agent.fault import why_no_agent
 from holdfast.faults.policies import ConnectionKill, PolicyPartition
 from holdfast.faults.processes import ProcessesFrozen, why_cannot_freeze
@@ -100,7 +101,9 @@ def write_to_former_primary(world: World) -> Divergence:
 _MANAGER_FROZEN = incident_action(freeze_failover_manager).hitting(
     Hit(means.FREEZE_MANAGER, Whom.PRIMARY, store(DATABASE))
 )
-_DIVERGED = stored_action(write_to_former_primary).hitting(Hit(means.WRITE, Whom.FORMER, store(DATABASE)))
+_DIVERGED = stored_action(write_to_former_primary).hitting(
+    Hit(Means.of(DatabaseDiverged.spec), Whom.FORMER, store(DATABASE))
+)
 _PARTITIONED = incident_action(partition_application).hitting(Hit(means.PARTITION, Whom.ALL, hits.application))
 _WITHOUT_API = incident_action(cut_off_from_api).hitting(Hit(means.DROP, Whom.ALL, store(DATABASE)))
 VICTIMS = [

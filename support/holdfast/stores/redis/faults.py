@@ -3,16 +3,17 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 
 from hamcrest import equal_to
 
 from holdfast.base.waiting import Deadline
+from holdfast.faults import effects
 from holdfast.faults.intents import ByItself, Remedy
 from holdfast.faults.processes import ContainerRef, container_state
 from holdfast.faults.proof import FaultFailed, wait_for_evidence
+from holdfast.faults.spec import BaseFault, FaultSpec
 from holdfast.kube.client import Cluster
-from holdfast.kube.rbac import Permission
 from holdfast.observer.run import ObserverError
 
 # Sends a command to the named pod. Raises ObserverError if the server does not respond.
@@ -20,13 +21,19 @@ SendToPod = Callable[[str, Sequence[str]], None]
 
 
 @dataclass(slots=True)
-class ClientsPaused:
+class ClientsPaused(BaseFault):
     """Makes Redis ignore all clients, including its Sentinels, for `seconds`. It then resumes by itself."""
+
+    spec = FaultSpec(
+        kind="clients-held",
+        mechanism="store command (CLIENT PAUSE)",
+        effects=effects.FREEZES_CONTAINER,
+        permissions=(),
+    )
 
     places: Sequence[ContainerRef]
     seconds: float
     send_command: SendToPod
-    kind: str = field(default="clients-held", init=False)
     unstoppable = "the Redis process cannot be frozen here, so holdfast uses CLIENT PAUSE, which cannot be ended early"
 
     @property
@@ -37,10 +44,6 @@ class ClientsPaused:
     @property
     def namespace(self) -> str:
         return self.places[0].namespace
-
-    def rights(self) -> Sequence[Permission]:
-        """Return no RBAC permissions, because the fault only sends Redis commands."""
-        return []
 
     def precheck(self, cluster: Cluster) -> str:
         """Check that every target container is ready, and return a description of the state before the fault."""

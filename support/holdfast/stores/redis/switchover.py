@@ -3,30 +3,32 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Any
 
 from hamcrest import equal_to, not_
 
 from holdfast.base.waiting import Deadline
 from holdfast.faults.base import NothingToRevert
+from holdfast.faults.means import SWITCHOVER_SPEC
 from holdfast.faults.processes import ContainerRef
 from holdfast.faults.proof import FaultFailed, wait_for_evidence
+from holdfast.faults.spec import BaseFault
 from holdfast.kube.client import Cluster
-from holdfast.kube.rbac import Permission
 from holdfast.observer.observer import RespError
 
 _PROMOTABLE_TIMEOUT_S = 45.0  # a Sentinel polls each replica every 10 s, and after a restart some replies are stale
 
 
 @dataclass(slots=True)
-class SentinelFailover(NothingToRevert):
+class SentinelFailover(BaseFault, NothingToRevert):
     """A fault that asks the Sentinel at `place` to promote a replica."""
+
+    spec = replace(SWITCHOVER_SPEC, kind="cache-master-move")
 
     place: ContainerRef
     master: str  # the name under which the Sentinels monitor the master
     send_command: Callable[[Sequence[str]], Any]  # to this Sentinel; raises RespError for an error reply
-    kind: str = field(default="cache-master-move", init=False)
     why: str = field(default="a switchover is not reverted, because any server may be the master", init=False)
     _old_master: str = field(default="", init=False)
 
@@ -38,10 +40,6 @@ class SentinelFailover(NothingToRevert):
     @property
     def namespace(self) -> str:
         return self.place.namespace
-
-    def rights(self) -> Sequence[Permission]:
-        """Return no RBAC permissions, because the fault only sends Sentinel commands."""
-        return []
 
     def precheck(self, cluster: Cluster) -> str:
         """Wait until the Sentinel knows a replica that it can promote. Record and describe the current master."""

@@ -7,26 +7,29 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 
 from holdfast import Cluster
-from holdfast.plugin.faults import FaultFailed, NothingToRevert, Permission
+from holdfast.plugin.faults import BaseFault, FaultFailed, FaultSpec, NothingToRevert, effects
 
 
 @dataclass(slots=True)
-class CacheFlushed(NothingToRevert):
+class CacheFlushed(BaseFault, NothingToRevert):
     """A fault that empties a Redis server, as if it had restarted without its data."""
+
+    spec = FaultSpec(
+        kind="cache-emptied",
+        mechanism="store command (FLUSHALL)",
+        effects=effects.CRASHES_CONTAINER,
+        permissions=(),
+    )
 
     namespace: str
     pod: str
     run_commands: Callable[..., Sequence[object]]  # runs Redis commands, and returns their replies
-    kind: str = field(default="cache-emptied", init=False)
     why: str = field(default="the application fills the cache again", init=False)
     _marker_key: str = field(default_factory=lambda: f"hf:{secrets.token_hex(6)}", init=False)  # a unique key
 
     @property
     def target(self) -> str:
         return f"everything in {self.namespace}/{self.pod}"
-
-    def rights(self) -> Sequence[Permission]:
-        return []
 
     def precheck(self, cluster: Cluster) -> str:
         del cluster

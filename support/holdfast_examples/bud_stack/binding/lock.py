@@ -16,15 +16,22 @@ from hamcrest import equal_to
 from holdfast import Cluster, ObserverError, SqlClient, SqlError
 from holdfast.faults.intents import ByItself, Remedy
 from holdfast.faults.proof import wait_for_evidence
-from holdfast.plugin.faults import Permission
+from holdfast.plugin.faults import BaseFault, FaultSpec, effects
 
 _ACQUIRE_TIMEOUT_S = 10.0
 _FROM_LOCK_HOLDERS = "FROM pg_stat_activity WHERE wait_event = 'PgSleep' AND strpos(query, %s) > 0"
 
 
 @dataclass(slots=True)
-class LockHeld:
+class LockHeld(BaseFault):
     """A fault in which one SQL statement takes a lock and sleeps. The lock ends by itself, even if the run dies."""
+
+    spec = FaultSpec(
+        kind="lock-held",
+        mechanism="SQL (holds a lock)",
+        effects=effects.NONE,
+        permissions=(),
+    )
 
     namespace: str
     target: str  # what is locked, in words
@@ -32,12 +39,8 @@ class LockHeld:
     host: str
     lock_statement: str  # in PL/pgSQL, such as LOCK TABLE orders
     seconds: float
-    kind: str = field(default="lock-held", init=False)
     # Identifies the statement in pg_stat_activity.
     _mark: str = field(default_factory=lambda: f"holdfast-{secrets.token_hex(6)}", init=False)
-
-    def rights(self) -> Sequence[Permission]:
-        return []
 
     def precheck(self, cluster: Cluster) -> str:
         del cluster

@@ -16,7 +16,7 @@ from holdfast_examples.common.binding import shared_faults
 
 def _lockable_victim(name: str, database: str, build_statement: Callable[[Platform], str]) -> Victim:
     """Define a fault target that a step can lock in the database. `build_statement` returns the locking SQL."""
-    hit = Hit(Means("SQL (holds a lock)", ("lock-held",)), Whom.PRIMARY, store("database"))
+    hit = Hit(Means.of(LockHeld.spec), Whom.PRIMARY, store("database"))
     return Victim(name, troubles={"is locked": run(_hold_lock, name, database, build_statement).hitting(hit)})
 
 
@@ -53,7 +53,7 @@ def _hit_in_test_namespace(mechanism: str, target: str) -> Hit:
     return Hit(Means(mechanism), Whom.OTHER, target=f"{target}, in a namespace that the scenario has made")
 
 
-_FLUSHED = Hit(Means("store command (FLUSHALL)", ("cache-emptied",)), Whom.ONE, store("cache"))
+_FLUSHED = Hit(Means.of(CacheFlushed.spec), Whom.ONE, store("cache"))
 _RESTARTED = Hit(means.KILL, Whom.IN_TURN, lambda system: list(system.profile.workloads))
 _KILL = run(disruptions.kill_model_pod).hitting(_hit_in_test_namespace(means.KILL.mechanism, "one pod of the model"))
 _DELETE = run(disruptions.delete_workload).hitting(

@@ -4,11 +4,12 @@ from __future__ import annotations
 
 from holdfast.plugin.faults import Hit, Means, Victim, Whom, means, stored_action
 from holdfast_examples.common.binding import shared_faults
+from holdfast_examples.jewelry_shop.binding.background.child_killed import ChildKilled
 from holdfast_examples.jewelry_shop.binding.background.lost_worker import kill_busy_worker
 from holdfast_examples.jewelry_shop.binding.background.valuations import WORKER
 
 _KILLED = Hit(means.KILL, Whom.ONE, WORKER)
-_CHILD_KILLED = Hit(Means("exec (SIGKILL, one child process)", ("child-killed",)), Whom.ONE, WORKER)
+_CHILD_KILLED = Hit(Means.of(ChildKilled.spec), Whom.ONE, WORKER)
 
 OWN = [
     shared_faults.hanging_victim("a background worker", WORKER),

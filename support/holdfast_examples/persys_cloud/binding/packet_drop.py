@@ -17,17 +17,25 @@ from holdfast import Cluster, NotFound
 from holdfast.faults.intents import InContainer, Remedy
 from holdfast.faults.processes import ContainerRef, ExecFault, container_state, output_of
 from holdfast.faults.proof import wait_for_evidence
+from holdfast.faults.spec import EXEC_IN_PODS
+from holdfast.plugin.faults import BaseFault, FaultSpec, effects
 
 
 @dataclass(slots=True)
-class PacketsDropped(ExecFault):
+class PacketsDropped(ExecFault, BaseFault):
     """Drops a pod's packets until a timer in the pod ends the fault after `seconds`. Kubelet probes still arrive."""
+
+    spec = FaultSpec(
+        kind="ways-cut",
+        mechanism="exec (iptables)",
+        effects=effects.MAY_CRASH_CONTAINER,
+        permissions=(EXEC_IN_PODS,),
+    )
 
     place: ContainerRef
     inward: Sequence[tuple[str, int]]  # (source address, port of the pod)
     outward: Sequence[int]  # destination ports, at any address
     seconds: float
-    kind: str = field(default="ways-cut", init=False)
     # A chain of its own, so that the timer of an earlier fault does not end this one.
     _chain: str = field(default_factory=lambda: f"holdfast-{secrets.token_hex(4)}", init=False)
     _uid: str = field(default="", init=False)

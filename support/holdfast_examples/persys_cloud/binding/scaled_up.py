@@ -15,17 +15,23 @@ from holdfast.faults.changes import SpecChange, reverted_object_names
 from holdfast.faults.intents import Remedy
 from holdfast.faults.proof import wait_for_evidence
 from holdfast.faults.sizes import replica_count_change
-from holdfast.plugin.faults import Permission
+from holdfast.plugin.faults import BaseFault, FaultSpec, Permission, effects
 
 
 @dataclass(slots=True)
-class ScaledUp:
+class ScaledUp(BaseFault):
     """Scales a StatefulSet up by one replica until reverted."""
+
+    spec = FaultSpec(
+        kind="instance-added",
+        mechanism="API (one more replica)",
+        effects=effects.NONE,
+        permissions=(Permission("patch", "statefulsets"),),
+    )
 
     namespace: str
     name: str
     seconds: float
-    kind: str = field(default="instance-added", init=False)
     _original_replicas: int = field(default=0, init=False)
     _change: SpecChange = field(init=False, repr=False, compare=False)
 
@@ -38,10 +44,6 @@ class ScaledUp:
     def added(self) -> str:
         """The name of the new pod; valid after `precheck`."""
         return f"{self.name}-{self._original_replicas}"
-
-    def rights(self) -> Sequence[Permission]:
-        """Return the RBAC permissions that this fault needs."""
-        return [Permission("patch", "statefulsets", self.namespace)]
 
     def precheck(self, cluster: Cluster) -> str:
         """Read the replica count and prepare the patch. Return the state before the fault."""

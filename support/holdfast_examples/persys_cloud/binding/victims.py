@@ -256,10 +256,10 @@ def _forced_deletion_fault(cloud: Cloud, pod: Pod) -> Fault:
     return PodDeleted(cloud.namespace, pod.name, by_force=True)
 
 
-_FORCED_DELETE = Means("API (forced delete)", ("pod-deleted",))
-_PACKET_DROP = Means(means.DROP.mechanism, (*means.DROP.kinds, "ways-cut"), means.NODE_AGENT, "exec (iptables)")
+_FORCED_DELETE = Means.of(PodDeleted.spec, mechanism="API (forced delete)")
+_PACKET_DROP = Means.of(PodsCutOff.spec, PacketsDropped.spec)
 _DNS_ENTRY_HIT = Hit(Means("store command (delete)"), Whom.OTHER, target="the entry of the leading scheduler")
-_SCALE_UP_HIT = Hit(Means("API (one more replica)", ("instance-added",)), Whom.WORKLOAD, AGENT, _MAX_FAULT_S)
+_SCALE_UP_HIT = Hit(Means.of(ScaledUp.spec), Whom.WORKLOAD, AGENT, _MAX_FAULT_S)
 
 
 def _scheduler_action(function: Callable[..., None], mechanism: Means, scope: Whom = Whom.ONE) -> VictimAction:

@@ -6,16 +6,14 @@ import contextlib
 
 from holdfast.base.errors import Unknown
 from holdfast.checks.workloads import rollout
-from holdfast.faults import means
 from holdfast.faults.base import Fault
-from holdfast.faults.drain import why_no_drain
 from holdfast.faults.node_agent.fault import AgentFault
 from holdfast.faults.processes import ContainerRef
 from holdfast.faults.sizes import ScaledDown
+from holdfast.faults.spec import DryRunTarget, FaultSpec
 from holdfast.kube import ApiError
 from holdfast.runner.dry_runs import DryRuns
-from holdfast.scenario.guards.pod_data.effects import REPLACING
-from holdfast.scenario.injection.hits import Hit
+from holdfast.scenario.injection.hits import Hit, Whom
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import Pod
 
@@ -30,40 +28,40 @@ class Admission:
     def __init__(self, system: Installation, dry_runs: DryRuns | None) -> None:
         self._system, self._dry_runs = system, dry_runs
 
-    def check_hit(self, hit: Hit, name: str, *, by_agent: bool) -> None:
-        """Dry-run the API requests that a planned fault always needs, whichever mechanism injects it.
+    def check_hit(self, hit: Hit, name: str) -> None:
+        """Dry-run the API requests that the planned fault declares in its `FaultSpec`, and its pod's replacement.
 
         `name` is the targeted workload. It is empty if the target is a node, a zone or outgoing calls.
         """
-        if (dry_runs := self._dry_runs) is None:
+        if self._dry_runs is None:
             return
         with contextlib.suppress(ApiError, Unknown):  # a run will report the same error
-            if hit.means is means.LOAD:
-                dry_runs.load_generator()
-            elif pod := self._first_scheduled_pod(*([name] if name else hit.entries)):
-                if by_agent:
-                    dry_runs.node_agent(pod.node)
-                else:
-                    self._check_api_request(dry_runs.seen_from(pod.namespace), hit, name, pod)
+            pod = self._first_scheduled_pod(*([name] if name else hit.entries))
+            if pod is None and hit.means.effects.harms_pod:
+                return
+            target = self._target(hit, name, pod)
+            dry_runs = self._dry_runs.seen_from(target.namespace)
+            if hit.means.effects.replaces_pod:
+                dry_runs.replacement(target.pod)
+            spec = self._first_allowed_spec(hit)
+            if spec and spec.dry_run:
+                spec.dry_run(dry_runs, target)
 
-    def _check_api_request(self, dry_runs: DryRuns, hit: Hit, name: str, pod: Pod) -> None:
-        """Dry-run the API request that injects the planned fault `hit`, such as a deletion or an eviction."""
-        if REPLACING.intersection(hit.means.kinds):
-            dry_runs.replacement(pod.name)
-        if hit.means in (means.DELETE, means.KILL):
-            dry_runs.deletion(pod.name)
-        elif hit.means is means.EVICT:
-            dry_runs.eviction(pod.name)
-        elif hit.means is means.DRAIN and not why_no_drain(self._system.profile):
-            dry_runs.drain(pod.node, pod.name)
-        elif hit.means is means.PARTITION:
-            dry_runs.network_policies()
-        elif hit.means is means.RELEASE:
-            dry_runs.rollout(*self._kind_and_name(name), rollout.patch_for(self._system, hit.defect))
-        elif hit.means is means.SCALE_DOWN:
-            dry_runs.scaling(*self._kind_and_name(name), lambda _: 0)
-        elif hit.means is means.RESIZE:
-            dry_runs.scaling(*self._kind_and_name(name), lambda replicas: replicas + 1, "scale")
+    def _target(self, hit: Hit, name: str, pod: Pod | None) -> DryRunTarget:
+        return DryRunTarget(
+            namespace=pod.namespace if pod else self._system.namespace,
+            pod=pod.name if pod else "",
+            node=pod.node if pod else "",
+            hits_all_pods=hit.whom is Whom.ALL,
+            workload=lambda: self._kind_and_name(name),
+            rollout_patch=lambda: rollout.patch_for(self._system, hit.defect),
+        )
+
+    def _first_allowed_spec(self, hit: Hit) -> FaultSpec | None:
+        for spec in hit.means.specs:
+            if not (spec.opt_in and spec.opt_in.why_missing(self._system.profile)):
+                return spec
+        return None
 
     def check_fault(self, fault: Fault, name: str) -> None:
         """Dry-run the scale-down or the node agent's pod, if `fault` needs one for the workload `name`."""

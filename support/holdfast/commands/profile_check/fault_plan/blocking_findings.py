@@ -1,5 +1,6 @@
 """Predicts which findings would keep a run from injecting a fault.
 
+This module works out what a planned fault is sure to hit, and asks `scenario.guards.decisions` as a run does.
 When in doubt, a fault is listed as injected, because the list must never understate what a run does.
 """
 
@@ -7,18 +8,14 @@ from __future__ import annotations
 
 from collections.abc import Collection, Mapping, Sequence
 
+from holdfast.failover.external.provider import PROVIDER
 from holdfast.faults import means
 from holdfast.findings.finding import Finding, Stops, stopped_by
 from holdfast.profiles.stores import StoreSection
-from holdfast.scenario.guards.pod_data.effects import REPLACING, fails_liveness_probe
+from holdfast.scenario.guards.decisions import application_stops, may_restart, store_stops
 from holdfast.scenario.injection.hits import Hit, Whom
 from holdfast.scenario.world import World
 
-DELETING = (means.KILL, means.DELETE, means.SCALE_DOWN)
-_NETWORK_CUTS = (means.DROP, means.PARTITION, means.CUT_NODE)
-_MAKES_UNRESPONSIVE = (means.FREEZE, means.FREEZE_MANAGER, means.STARVE, means.DELAY, *_NETWORK_CUTS)
-_TERMINATING = (means.CRASH, means.EXHAUST, *DELETING)
-_GUARDED_ON_PRIMARY = (*_TERMINATING, *_MAKES_UNRESPONSIVE, means.FILL, means.POWER, means.DRAIN, means.SWITCHOVER)
 _PRIMARY_TARGETS = (Whom.PRIMARY, Whom.SUCCESSOR, Whom.NODE_OF_PRIMARY, Whom.NODE_OF_MEMBER)
 
 
@@ -39,12 +36,16 @@ def blocking_finding_codes(
     for name, store in profile.stores.items():
         if store == entry:
             store_findings.extend(findings.get(name, ()))
-    stops = stopped_by(store_findings, data_loss=scenario_profile.may_lose_data(hit.entries[0]))
-    return {
-        finding.rule.code
-        for finding in store_findings
-        if finding.rule.stops in stops and _blocks_fault(finding, hit, entry, promises)
-    }
+    stops = set(stopped_by(store_findings, data_loss=scenario_profile.may_lose_data(hit.entries[0])))
+    if stops:
+        stops &= _checked_store_stops(world, hit, entry)
+    codes = set()
+    for finding in store_findings:
+        # A Hit does not say which peers a member is cut off from. Only the promise does.
+        is_certain = finding.rule.stops is not Stops.PARTITION or not set(finding.promises).isdisjoint(promises)
+        if finding.rule.stops in stops and is_certain:
+            codes.add(finding.rule.code)
+    return codes
 
 
 def _blocking_application_findings(world: World, findings: Mapping[str, Sequence[Finding]], hit: Hit) -> set[str]:
@@ -53,62 +54,46 @@ def _blocking_application_findings(world: World, findings: Mapping[str, Sequence
     A step disrupts its workloads one after another, so only a finding of the first is sure to block the whole step.
     """
     profile, names = world.installation.profile, list(hit.entries)
-    if hit.means is means.LOAD and profile.web:  # after a load spike, an autoscaler may remove any pod
-        names = [name for name in profile.site.workloads if profile.entry(name).autoscaler]
-    if not names or profile.may_lose_data(names[0]):
+    effects = hit.means.effects
+    if not effects.harms_pod:  # load still reaches the website's workloads
+        site_workloads = profile.site.workloads if profile.web and effects.may_trigger_autoscaler else ()
+        names = [name for name in site_workloads if profile.entry(name).autoscaler]
+    if not names or profile.may_lose_data(names[0]) or not findings.get(names[0]):
         return set()
     name = names[0]
-    codes = set()
-    for finding in findings.get(name, ()):
-        stops = finding.rule.stops
-        if stops not in (Stops.REPLACEMENT, Stops.RESTART):
-            continue
-        if _replaces_pod(world, hit, name) or (stops is Stops.RESTART and _restarts_container(world, hit, name)):
-            codes.add(finding.rule.code)
-    return codes
+    if hit.whom is Whom.NODE and not any(name in site.workloads for site in profile.web.values()):
+        return set()  # the node need not carry one of its pods
+    stops = application_stops(effects, profile.entry(name), restarts_container=_restarts_container(world, hit, name))
+    return {finding.rule.code for finding in findings[name] if finding.rule.stops in stops}
 
 
-def _replaces_pod(world: World, hit: Hit, name: str) -> bool:
-    """Return whether the planned fault replaces a pod of the workload `name`.
-
-    A load spike counts, because an autoscaler may remove any pod afterwards. So does pressure under an autoscaler.
-    """
-    if hit.means in (means.STARVE, means.EXHAUST):
-        return bool(world.installation.profile.entry(name).autoscaler)
-    if hit.means is means.LOAD:
-        return True
-    if hit.whom is Whom.NODE and not any(name in site.workloads for site in world.installation.profile.web.values()):
-        return False  # the node need not carry one of its pods
-    return not REPLACING.isdisjoint(hit.means.kinds)
-
-
-def _restarts_container(world: World, hit: Hit, name: str) -> bool:
-    """Return whether the planned fault restarts a container, by a crash or by failing its liveness probe."""
-    if hit.means not in (means.FREEZE, means.STARVE):
-        return hit.means in (means.CRASH, means.EXHAUST, means.DEPENDENCY)
-    for pod in world.installation.parts.pod_objects(name):
-        if any(fails_liveness_probe(container, hit.seconds) for container in pod["spec"]["containers"]):
-            return True
-    return False
-
-
-def _blocks_fault(finding: Finding, hit: Hit, entry: StoreSection, promises: Collection[str]) -> bool:
-    """Return whether a store's finding makes the planned fault too unsafe to inject."""
-    stop = finding.rule.stops
-    if stop is Stops.PRIMARY or (stop is Stops.FAULTS and entry.failover):
-        return _needs_safe_failover(hit, entry)
-    if stop is Stops.PARTITION:  # a Hit does not say which peers a member is cut off from
-        return hit.means in _NETWORK_CUTS and any(promise in promises for promise in finding.promises)
-    hits_only_writer = not entry.failover and (hit.whom is Whom.PRIMARY or entry.min_pods == 1)
-    return stop is Stops.OUTAGE and hit.means in DELETING and (hit.whom is Whom.ALL or hits_only_writer)
+def _checked_store_stops(world: World, hit: Hit, entry: StoreSection) -> set[Stops]:
+    """Return the categories of finding that a run is sure to check before this fault on a store."""
+    effects = hit.means.effects
+    stops: set[Stops] = set()
+    harms_primary = hit.whom in _PRIMARY_TARGETS and effects.harms_pod
+    freezes_replica = hit.whom in (Whom.REPLICA, Whom.REPLICAS) and effects.freezes_processes
+    # The steps check these before they build their fault, because it may cause a failover.
+    if harms_primary or freezes_replica or hit.means in (means.SWITCHOVER, PROVIDER):
+        stops.add(Stops.PRIMARY)
+        if entry.failover:
+            stops.add(Stops.FAULTS)
+    every_member_writes = entry.has_no_leader or entry.min_pods == 1
+    if hit.whom in (*_PRIMARY_TARGETS, Whom.ALL, Whom.IN_TURN) or (hit.whom is Whom.ONE and every_member_writes):
+        stops.update(
+            store_stops(
+                effects,
+                entry,
+                hits_all_members=hit.whom is Whom.ALL,
+                partitions_members=hit.means in (means.DROP, means.PARTITION),
+                restarts_container=_restarts_container(world, hit, hit.entries[0], entry.container),
+                restart_erases_data=lambda: False,  # only a run asks the store where its data is
+            )
+        )
+    return stops
 
 
-def _needs_safe_failover(hit: Hit, entry: StoreSection) -> bool:
-    """Return whether the planned fault targets a store member by its role, or is sure to hit a writable one."""
-    if hit.whom in _PRIMARY_TARGETS:
-        return hit.means in _GUARDED_ON_PRIMARY
-    if hit.whom in (Whom.REPLICA, Whom.REPLICAS):
-        return hit.means is means.FREEZE
-    if hit.whom in (Whom.ALL, Whom.IN_TURN) or (hit.whom is Whom.ONE and (entry.has_no_leader or entry.min_pods == 1)):
-        return hit.means in _TERMINATING or (hit.means in _MAKES_UNRESPONSIVE and bool(entry.failover))
-    return hit.means is means.PROVIDER
+def _restarts_container(world: World, hit: Hit, name: str, container_name: str | None = None) -> bool:
+    """Return whether the planned fault may restart the workload's container of this name, or any without a name."""
+    pods = world.installation.parts.pod_objects(name)
+    return any(may_restart(hit.means.effects, pod, hit.seconds, container_name) for pod in pods)

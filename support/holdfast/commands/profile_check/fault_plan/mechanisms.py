@@ -12,13 +12,16 @@ from holdfast.commands.profile_check.fault_plan.admission import Admission
 from holdfast.commands.profile_check.fault_plan.node_targets import NodeTargets
 from holdfast.commands.profile_check.fault_plan.outages import predict_skip
 from holdfast.failover.external import opt_in
+from holdfast.failover.external.provider import PROVIDER
 from holdfast.faults import means
 from holdfast.faults.base import Fault
 from holdfast.faults.crashes import running_containers
 from holdfast.faults.crashes.ephemeral import ephemeral_container_permission
-from holdfast.faults.means import NODE_AGENT, Consent, Means
+from holdfast.faults.means import Means, spec_of
+from holdfast.faults.node_agent.fault import NODE_AGENT
 from holdfast.faults.processes import ContainerRef, why_cannot_signal
 from holdfast.faults.scripts import Processes
+from holdfast.faults.spec import OptIn
 from holdfast.kube import ApiError
 from holdfast.kube.admission import NotAdmitted
 from holdfast.kube.rbac import find_missing_permissions
@@ -34,12 +37,6 @@ from holdfast.scenario.platform.workloads import Pod, Workload
 
 _EXEC, _EPHEMERAL, _SKIPPED = "exec", "ephemeral container", "skipped: "
 _EXPECTED_ERRORS = (ApiError, ObserverError, SqlError, Refusal, RespError, Unknown)
-_MECHANISM_BY_FAULT_KIND = {
-    "containers-frozen": "node agent (ptrace)",
-    "processes-frozen": means.FREEZE_PROCESS.mechanism,
-    "clients-held": "store command (CLIENT PAUSE)",
-    "instances-stopped": "API (scale down by one)",
-}
 _POD_DEPENDENT = (means.CRASH, means.KILL, means.FREEZE, means.STOP_ONE)  # the mechanism depends on the pod
 
 
@@ -74,9 +71,7 @@ class Mechanisms:
         if hit.means is means.SWITCHOVER and not hit.only and self._rejects_switchover(hit, name):
             return f"{_SKIPPED}no switchover possible"
         try:
-            self._admission.check_hit(
-                hit, name, by_agent=hit.means.consent is NODE_AGENT and self._has_opt_in(NODE_AGENT)
-            )
+            self._admission.check_hit(hit, name)
             return self._find_mechanism(hit, name)
         except NotAdmitted as reason:
             self.denied.setdefault(hit, str(reason))
@@ -137,9 +132,9 @@ class Mechanisms:
 
     def _find_mechanism(self, hit: Hit, name: str) -> str:
         """Return the label of the mechanism that the profile's opt-ins and the workload's pods allow for a fault."""
-        if hit.means.consent and not self._has_opt_in(hit.means.consent):
-            return hit.means.otherwise or hit.means.consent.skipped
-        if hit.means is means.PROVIDER:
+        if hit.means.opt_in and not self._has_opt_in(hit.means.opt_in):
+            return hit.means.otherwise or hit.means.opt_in.skipped_label
+        if hit.means is PROVIDER:
             return self._provider_mechanism(hit.entries[0])
         if hit.means is means.SWITCHOVER:
             return _switchover_mechanism(self._system.profile.entry(name))
@@ -173,7 +168,7 @@ class Mechanisms:
         if reason := opt_in.why_store_cannot_fail_over(profile, entry):
             return f"{_SKIPPED}{reason}"
         self.caveats[opt_in.failover_warning(entry)] = None
-        return means.PROVIDER.mechanism
+        return PROVIDER.mechanism
 
     def _inspect_pod(self, fault_type: Means, name: str) -> str:
         """Inspect a ready pod of the workload `name`, and return the label of the mechanism that would work there."""
@@ -213,7 +208,8 @@ class Mechanisms:
     def _fault_mechanism(self, fault: Fault, name: str) -> str:
         """Return the mechanism label of a fault. Raises NotAdmitted if admission control would deny it."""
         self._admission.check_fault(fault, name)
-        return _MECHANISM_BY_FAULT_KIND.get(fault.kind, fault.kind)
+        spec = spec_of(fault)
+        return spec.mechanism if spec else fault.kind
 
     def _crash_mechanism(self, workload: Workload, pod: Pod) -> str:
         """Return a label that says how the pod's server process would be sent SIGKILL."""
@@ -241,8 +237,8 @@ class Mechanisms:
         self._admission.check_ephemeral_container(place)
         return _EPHEMERAL
 
-    def _has_opt_in(self, consent: Consent) -> bool:
-        return not consent.why_lacking(self._system.profile)
+    def _has_opt_in(self, needed: OptIn) -> bool:
+        return not needed.why_missing(self._system.profile)
 
     @cached_property
     def _may_add_ephemeral_containers(self) -> bool:

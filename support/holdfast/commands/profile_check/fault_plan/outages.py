@@ -66,7 +66,7 @@ def _skip_reason(system: Installation, hit: Hit, name: str, pods: list[Pod]) -> 
     if not pods:
         return ""
     try:
-        require_recovery(system.the(StoreWorkload, name), next(iter(hit.means.kinds), ""), pods)
+        require_recovery(system.the(StoreWorkload, name), hit.means.effects, pods)
     except Skipped as skip:
         return str(skip)
     return ""

@@ -8,14 +8,14 @@ from functools import cache
 
 from holdfast.base.errors import Unknown
 from holdfast.faults.base import Fault
-from holdfast.faults.guards import LOAD_FAULT_KIND
+from holdfast.faults.means import effects_of
 from holdfast.faults.releases import RolloutFault
 from holdfast.faults.sizes import ReplicasSet
-from holdfast.findings.finding import Finding, Stops
+from holdfast.findings.finding import Finding
 from holdfast.kube import Json, NotFound
 from holdfast.kube.workloads import mounts_only_ephemeral
 from holdfast.report.caveats import attach_caveat
-from holdfast.scenario.guards.pod_data.effects import GENTLE, PRESSURE, REPLACING, may_restart
+from holdfast.scenario.guards.decisions import application_stops, may_restart
 from holdfast.scenario.guards.pod_data.evidence import POD_VOLUMES, Application, PodDataAssessor, Storage, storage_of
 from holdfast.scenario.platform.workloads import Workload, WorkloadReader, read_pod
 from holdfast.scenario.world import World
@@ -60,7 +60,8 @@ def erased_from_application(
     entry = profile.workloads[name]
     if _resizes_or_releases(world, fault, name):
         return data_at_risk(world, name)
-    if fault.kind in GENTLE or profile.may_lose_data(name):
+    effects = effects_of(fault)
+    if not effects.harms_pod or profile.may_lose_data(name):
         return []
     # A pod's name begins with that of its workload, which Kubernetes may shorten. This saves a query per workload.
     prefixes = tuple(workload[:40] for workload in entry.names)
@@ -68,12 +69,16 @@ def erased_from_application(
         return []
     bodies = WorkloadReader(world.installation.cluster, profile).pod_objects(name)
     hit = [pod for pod in bodies if pod["metadata"]["name"] in pods or pod["spec"].get("nodeName") in nodes]
-    if hit and (fault.kind in REPLACING or (fault.kind in PRESSURE and entry.autoscaler)):
-        return data_at_risk(world, name)
-    for pod in hit:
-        if any(may_restart(fault, pod, container["name"]) for container in pod["spec"].get("containers", [])):
-            return [finding for finding in data_at_risk(world, name) if finding.rule.stops is Stops.RESTART]
-    return []
+    if not hit:
+        return []
+    stops = application_stops(effects, entry, restarts_container=any(restarts_container(fault, pod) for pod in hit))
+    return [finding for finding in data_at_risk(world, name) if finding.rule.stops in stops] if stops else []
+
+
+def restarts_container(fault: Fault, pod: Json, name: str | None = None) -> bool:
+    """Return whether a fault may restart the pod's container of this name, or without a name any of its containers."""
+    blocks_kubelet = not getattr(fault, "probed", True)
+    return may_restart(effects_of(fault), pod, fault.seconds, name, blocks_kubelet=blocks_kubelet)
 
 
 def restart_erases_store(fault: Fault, store: Workload, pod: Json) -> bool:
@@ -82,7 +87,7 @@ def restart_erases_store(fault: Fault, store: Workload, pod: Json) -> bool:
     That happens if the data is in the container's own file system. An emptyDir would survive the restart.
     """
     name = store.entry.container
-    if not (may_restart(fault, pod, name) and mounts_only_ephemeral(pod, name)):
+    if not (restarts_container(fault, pod, name) and mounts_only_ephemeral(pod, name)):
         return False
     server = Application(pod["spec"], name, [pod])
     if not server.mounts(server.main_container, *POD_VOLUMES):
@@ -100,7 +105,8 @@ def _resizes_or_releases(world: World, fault: Fault, name: str) -> bool:
     if isinstance(fault, RolloutFault | ReplicasSet):
         is_beside = fault.namespace == world.suite.profile.namespace_of(name)
         return is_beside and any(workload in entry.names for workload in fault.aimed_at)
-    if fault.kind == LOAD_FAULT_KIND and entry.autoscaler:  # after a load spike, the autoscaler may remove any pod
+    effects = effects_of(fault)
+    if not effects.harms_pod and application_stops(effects, entry, restarts_container=False):  # load on a website
         return any(name in site.workloads for site in world.installation.profile.web.values())
     return False
 

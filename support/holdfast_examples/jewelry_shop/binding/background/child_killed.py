@@ -13,16 +13,23 @@ from holdfast import Cluster, Deadline
 from holdfast.faults import scripts
 from holdfast.faults.processes import ContainerRef, ContainerState, ExecFault, container_state, output_of
 from holdfast.faults.proof import wait_for_evidence
-from holdfast.plugin.faults import FaultFailed, NothingToRevert
+from holdfast.faults.spec import EXEC_IN_PODS
+from holdfast.plugin.faults import BaseFault, FaultFailed, FaultSpec, NothingToRevert, effects
 
 
 @dataclass(slots=True)
-class ChildKilled(ExecFault, NothingToRevert):
+class ChildKilled(ExecFault, BaseFault, NothingToRevert):
     """Sends SIGKILL to one child of the main process; the main process and the container keep running."""
+
+    spec = FaultSpec(
+        kind="child-killed",
+        mechanism="exec (SIGKILL, one child process)",
+        effects=effects.CRASHES_CONTAINER,
+        permissions=(EXEC_IN_PODS,),
+    )
 
     place: ContainerRef
     pid: int
-    kind: str = field(default="child-killed", init=False)
     why: str = field(default="the main process starts a new child process", init=False)
     _before: ContainerState | None = field(default=None, init=False)
 

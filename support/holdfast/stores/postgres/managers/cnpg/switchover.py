@@ -3,29 +3,35 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 from hamcrest import equal_to
 
 from holdfast.faults.base import NothingToRevert
+from holdfast.faults.means import SWITCHOVER_SPEC
 from holdfast.faults.proof import FaultFailed, wait_for_evidence
+from holdfast.faults.spec import BaseFault
 from holdfast.kube.client import Cluster
 from holdfast.kube.rbac import Permission
 
 
 @dataclass(slots=True)
-class CnpgSwitchover(NothingToRevert):
+class CnpgSwitchover(BaseFault, NothingToRevert):
     """A fault that requests a switchover from CloudNativePG in the same way as `kubectl cnpg promote`.
 
     Without `awaited`, it only sends the request, and a later step checks whether the primary changed.
     """
+
+    spec = replace(
+        SWITCHOVER_SPEC,
+        permissions=(Permission("get", "clusters"), Permission("patch", "clusters", subresource="status")),
+    )
 
     namespace: str
     database: str  # the name of the Cluster object
     leader: str
     candidate: str
     awaited: bool
-    kind: str = field(default="database-switchover", init=False)
     why: str = field(default="a switchover is not reverted, because any member may be the primary", init=False)
 
     @property
@@ -35,12 +41,6 @@ class CnpgSwitchover(NothingToRevert):
     @property
     def target(self) -> str:
         return f"leader {self.leader} to {self.candidate}"
-
-    def rights(self) -> Sequence[Permission]:
-        return [
-            Permission("get", "clusters", self.namespace),
-            Permission("patch", "clusters", self.namespace, "status"),
-        ]
 
     def precheck(self, cluster: Cluster) -> str:
         """Raise FaultFailed unless the expected member is the primary and there is a candidate. Describe the state."""

@@ -4,14 +4,16 @@ from __future__ import annotations
 
 import json
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 from hamcrest import equal_to, not_
 
 from holdfast.base.waiting import Deadline
 from holdfast.faults.base import NothingToRevert
+from holdfast.faults.means import SWITCHOVER_SPEC
 from holdfast.faults.processes import ContainerRef, ExecFault
 from holdfast.faults.proof import FaultFailed, wait_for_evidence
+from holdfast.faults.spec import EXEC_IN_PODS, BaseFault
 from holdfast.kube.client import Cluster
 
 _COMMAND_TIMEOUT_S = 30.0  # Patroni responds only when the switchover has finished
@@ -37,8 +39,10 @@ class _SwitchoverRejected(FaultFailed):
 
 
 @dataclass(slots=True)
-class PatroniSwitchover(ExecFault, NothingToRevert):
+class PatroniSwitchover(ExecFault, BaseFault, NothingToRevert):
     """A fault that requests a switchover from the container `place`. Without `candidate`, Patroni picks a replica."""
+
+    spec = replace(SWITCHOVER_SPEC, permissions=(EXEC_IN_PODS,))
 
     place: ContainerRef
     leader: str
@@ -46,7 +50,6 @@ class PatroniSwitchover(ExecFault, NothingToRevert):
     port: int = 8008  # of Patroni's REST API
     scheme: str = field(default="http", kw_only=True)
     read_primary: Callable[[], str] = field(kw_only=True)
-    kind: str = field(default="database-switchover", init=False)
     why: str = field(default="a switchover is not reverted, because any member may be the primary", init=False)
 
     @property
