@@ -15,7 +15,7 @@ from holdfast.kube import ApiError, Cluster
 from holdfast.profiles import DEFAULT_PROFILE, Profile, load_profile
 from holdfast.report import report
 from holdfast.report.labels import system_of
-from holdfast.runner import rerun
+from holdfast.report.unreached import TEAM_FEATURES
 from holdfast.runner.order import selected_scenario_tags
 from holdfast.runner.reading import selection
 from holdfast.runner.run_hooks import RunHooks, RunRequest, Scheduler
@@ -97,7 +97,7 @@ def _selected_feature_folders(arguments: Sequence[str]) -> set[str]:
     config = selection.parse_behave_config(arguments)
     features = [*features_of(), *selection.named_features(arguments)]
     chosen = (file for file, feature in features if selected_scenario_tags([feature], config))
-    return {rerun.TEAM_FEATURES if is_user_feature(file) else system_of(str(file)) for file in chosen}
+    return {TEAM_FEATURES if is_user_feature(file) else system_of(str(file)) for file in chosen}
 
 
 def _load_profiles(cluster: choice.ClusterChoice) -> Mapping[str, Profile]:
@@ -113,7 +113,7 @@ def _required_systems(cluster: choice.ClusterChoice, folders: Set[str]) -> list[
     names: list[str] = []
     namespaces: set[str] = set()
     for name, profile in _load_profiles(cluster).items():
-        if folders & {*profile.promises, rerun.TEAM_FEATURES}:
+        if folders & {*profile.promises, TEAM_FEATURES}:
             names += [name, *profile.promises]
             namespaces.add(profile.cluster.namespace)
     if namespaces - {system.namespace for system in systems.find_by_names(names)}:

@@ -10,8 +10,7 @@ from contextlib import contextmanager
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, TextIO, cast
 
-from holdfast.base.terminal import HEARTBEAT, escape_for_terminal, is_interactive_terminal, write
-from holdfast.base.terminal import format_elapsed as format_elapsed
+from holdfast.base.terminal import HEARTBEAT, escape_for_terminal, format_elapsed, is_interactive_terminal, write
 
 if TYPE_CHECKING:
     from rich.console import Console

@@ -55,7 +55,7 @@ def ensure_token(cluster: Cluster, workload: Json) -> None:
 def headers_for(cluster: Cluster, pod: Json) -> dict[str, str]:
     """Read an observer pod's token from its Secret or ConfigMap, and return it as an HTTP header.
 
-    Return {} for a pod of an older holdfast release, which has no token. Raises `ApiError`.
+    Return {} for a pod without a token. Raises `ApiError`.
     """
     for reference, location in _token_source(pod).items():
         stored = cluster.get(_KINDS[reference], location["name"], NAMESPACE)["data"][location["key"]]

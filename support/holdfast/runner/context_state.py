@@ -26,9 +26,7 @@ def store(context: Any, name: str, value: object) -> None:
 
 def world_of(context: Any) -> World | None:
     """Return the running scenario's world, or None outside a scenario and in one that holdfast has skipped."""
-    # An environment.py that calls `lifecycle` itself, as in release 0.1, sets only the short names.
-    name = _PREFIX + "world" if _PREFIX + "suites" in context else "world"
-    return getattr(context, name, None)
+    return getattr(context, _PREFIX + "world", None)
 
 
 @contextmanager

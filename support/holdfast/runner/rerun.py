@@ -15,8 +15,7 @@ from holdfast.report.dead_workers import report_lost_scenario
 from holdfast.report.folders import results_dir, watch_marker_file
 from holdfast.report.labels import history_id_of
 from holdfast.report.redaction import redact
-from holdfast.report.unreached import TEAM_FEATURES as TEAM_FEATURES
-from holdfast.report.unreached import read_unreached
+from holdfast.report.unreached import TEAM_FEATURES, read_unreached
 from holdfast.report.verdict import parse_result
 
 ARGUMENTS = ("-D", f"{ONLY_FAILED_KEY}=yes")  # for behave; HOLDFAST_RUN_DIR names the folder of the run

@@ -58,9 +58,7 @@ from holdfast.runner.scenario_checks import (
     find_step_mistakes,
     reject_faults_without_configuration,
 )
-
-# The environment.py of release 0.1 imports it from here.
-from holdfast.runner.workspace import require_holdfast_runner as require_holdfast_runner
+from holdfast.runner.workspace import require_holdfast_runner
 
 # behave has no setting for how it reads a file, and knows neither byte order marks nor no-break spaces.
 parser.parse_file = lambda filename, language=None: read(Path(filename), language)
@@ -206,14 +204,6 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
         """Load the shipped steps, then the workspace's."""
         if not self.uses_holdfast:
             super().load_step_definitions(extra_step_paths)
-            return
-        # An environment.py of release 0.1 registers the types itself, and its steps/ holds all steps.
-        if "vocabulary" in self.hooks and "lifecycle" in self.hooks:
-            step_paths = list(extra_step_paths or ())
-            examples = Path(self.base_dir, self.config.steps_dir, "examples")
-            if examples.is_dir():
-                step_paths.append(str(examples))
-            super().load_step_definitions(step_paths)
             return
         from holdfast.runner import vocabulary
 

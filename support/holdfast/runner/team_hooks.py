@@ -33,10 +33,11 @@ def combine(environment: dict[str, Any], holdfast_hooks: Mapping[str, Hook]) -> 
     """Add our hooks to the environment, and return the names of the hooks that the team has defined.
 
     `environment` holds the globals of environment.py. Its `before_*` hooks run after ours, its `after_*` hooks before
-    ours. A file with its own `before_features`, as in release 0.1, calls `lifecycle` itself and is left alone.
+    ours.
     """
-    if environment.get("before_features") not in (None, holdfast_hooks["before_features"]):
-        return set()
+    # This one returns the features, so it cannot be chained. The project of `holdfast watch` replaces it.
+    if "before_features" in environment:
+        holdfast_hooks = {**holdfast_hooks, "before_features": environment["before_features"]}
     defined = set()
     for name, value in environment.items():
         if name.startswith(("before_", "after_")) and value is not holdfast_hooks.get(name):

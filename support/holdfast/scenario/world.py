@@ -129,6 +129,8 @@ class World:
     things: Things = field(default_factory=Things)
     clean_ups: CleanUps = field(default_factory=CleanUps)
     remarks: list[str] = field(default_factory=list)
+    # What the current step has named as causes. They are reported only if the step fails.
+    blamed_findings: list[Finding] = field(default_factory=list)
     ending: bool = False  # whether the current step is the scenario's last
     contradiction: Explanation | str = ""  # how this attempt contradicts an earlier one, if it passes
     # The promises that apply to every scenario, and whether this one has seen them kept.
@@ -181,18 +183,6 @@ class World:
     def incident(self, incident: IncidentView) -> None:
         """Set the record of the fault that was injected while traffic was running, for later steps to check."""
         self._incident = incident
-
-    @property
-    def blamed_findings(self) -> list[Finding]:
-        """The findings that the current step has named as causes. They are reported only if the step fails."""
-        if self.things.find(BlamedFindings) is None:
-            self.things.put(BlamedFindings())
-        return self.things.get(BlamedFindings).findings
-
-    @blamed_findings.setter
-    def blamed_findings(self, findings: list[Finding]) -> None:
-        """Replace the findings that are reported as likely causes if the current step fails."""
-        self.things.put(BlamedFindings(findings))
 
     def find_incident(self, kind: type[T]) -> T | None:
         """Return the record of the fault that was injected under traffic, if it is an instance of `kind`.
@@ -248,13 +238,11 @@ class World:
             attach_text("Timeline of observations", "\n".join(lines))
             raise
 
-    def register(self, name: str, action: Callable[[], None], *, keepable: bool | None = None) -> None:
+    def register(self, name: str, action: Callable[[], None], *, keepable: bool = False) -> None:
         """Register a clean-up for the end of the scenario.
 
         A `keepable` clean-up only removes test data, so the setting KEEP skips it.
         """
-        if keepable is None:
-            keepable = name.startswith("remove")  # released steps rely on this
         self.clean_ups.add(name, action, keepable=keepable)
 
 
@@ -271,10 +259,3 @@ def _describe_class(kind: type) -> str:
     """Spell out a class for a message: `LoadPeak` becomes "the load peak"."""
     words = "".join(f" {letter.lower()}" if letter.isupper() else letter for letter in kind.__name__)
     return f"the{words}"
-
-
-@dataclass(slots=True)
-class BlamedFindings:
-    """Holds `World.blamed_findings` in `world.things`, where released steps look for them."""
-
-    findings: list[Finding] = field(default_factory=list)

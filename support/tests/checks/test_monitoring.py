@@ -17,6 +17,7 @@ from holdfast.checks.quota import usage
 from holdfast.checks.web import logs, metrics, secrets_in_logs
 from holdfast.clients.http import HttpResponse
 from holdfast.kube import ApiError
+from holdfast.kube.quantities import amount
 from holdfast_examples.common.binding import counter_checks, log_checks
 from holdfast_examples.jewelry_shop.binding import counters, health_pages, logged_requests
 from support.tests.controls.control import fake
@@ -233,9 +234,9 @@ def test_only_the_logs_of_the_system_must_be_readable(monkeypatch: pytest.Monkey
 
 
 def test_pod_metrics_are_parsed() -> None:
-    assert usage.quantity("7879525n") == Decimal("0.007879525")
-    assert usage.quantity("46732Ki") == 46732 * 1024
-    assert [usage.quantity(text) for text in ("5m", "2", "0")] == [Decimal("0.005"), Decimal(2), Decimal(0)]
+    assert amount("7879525n") == Decimal("0.007879525")
+    assert amount("46732Ki") == 46732 * 1024
+    assert [amount(text) for text in ("5m", "2", "0")] == [Decimal("0.005"), Decimal(2), Decimal(0)]
     used = {"name": "django", "usage": {"cpu": "5m", "memory": "1Ki"}}
     body = {"metadata": {"name": "a"}, "timestamp": "2026-01-01T00:00:00Z", "containers": [used]}
     figure = usage.parse_pod_metrics(body, datetime(2026, 1, 1, 0, 0, 30, tzinfo=UTC))

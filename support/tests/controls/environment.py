@@ -15,7 +15,7 @@ vocabulary.register(replace(vocabulary.registered_scope(), profiles=[*vocabulary
 
 def before_scenario(context: Any, _: Any) -> None:
     """Give the scenario a new fake world."""
-    context.world = ControlWorld()
+    context.world = context.holdfast_world = ControlWorld()
     context.suite = context.world.suite
 
 

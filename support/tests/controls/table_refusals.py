@@ -25,7 +25,7 @@ def tried(status: int, **told: object) -> InvalidRequests:
 
 def refusal(reason: RejectionReason) -> Control:
     """Return a control that fails if the request succeeds, or is rejected without the expected reason."""
-    return thing(tried(reason.status, **reason.told), tried(reason.status if reason.told else 201))
+    return thing(tried(reason.status, **reason.json_fields), tried(reason.status if reason.json_fields else 201))
 
 
 def watched(well: Any, broken: Any) -> Control:

@@ -160,7 +160,7 @@ def test_the_wheel_uses_the_features_and_steps_of_a_clone(run: Command, tmp_path
     clone = tmp_path / "clone"
     for name in ("features", "steps", "support/holdfast"):
         shutil.copytree(shipped_dir() / name, clone / name, ignore=shutil.ignore_patterns("__pycache__"))
-    for name in ("environment.py", "pyproject.toml", "support/__init__.py"):
+    for name in ("environment.py", "pyproject.toml"):
         shutil.copy(shipped_dir() / name, clone / name)
     feature = clone / "features/web/public_address.feature"
     feature.write_text(feature.read_text().replace("Feature: A website", "Feature: An edited website"))

@@ -18,7 +18,8 @@ from holdfast.base.paths import shipped_dir
 from holdfast.report import folders, report
 from holdfast.report.labels import labels_of, links_of
 from holdfast.runner import conclusion
-from holdfast.runner.runner import HoldfastRunner, require_holdfast_runner
+from holdfast.runner.runner import HoldfastRunner
+from holdfast.runner.workspace import require_holdfast_runner
 from support.tests import forked
 from support.tests.report.test_formatter import FORMATTER, MIXTURE, RUNNER, Run
 

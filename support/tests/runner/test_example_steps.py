@@ -2,11 +2,6 @@
 
 from __future__ import annotations
 
-from importlib.util import find_spec
-from pathlib import Path
-
-import pytest
-
 from holdfast.base.paths import shipped_dir
 from holdfast.plugin.system import System
 from holdfast.runner import vocabulary
@@ -25,19 +20,6 @@ def test_files_match_in_the_order_of_their_names_and_other_examples_stay_out() -
     assert names.index("health_steps.py") < names.index("hello_dd_steps.py") < names.index("job_steps.py")
     assert names[-2:] == ["sale_steps.py", "journey_steps.py"]
     assert "svetu_steps.py" not in names
-
-
-@pytest.mark.parametrize("module", ["steps.svetu_steps", "svetu_steps"])
-def test_an_old_import_finds_the_moved_file(module: str, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.syspath_prepend(STEPS)
-    assert Path(find_spec(module).origin).resolve() == STEPS / "examples/svetu_steps.py"
-
-
-def test_a_teams_own_examples_folder_is_not_searched(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    (tmp_path / "examples").mkdir()
-    (tmp_path / "examples/oven_steps.py").touch()
-    monkeypatch.syspath_prepend(tmp_path)
-    assert find_spec("oven_steps") is None
 
 
 def test_the_steps_about_logs_and_refusals_are_loaded_without_any_example() -> None:

@@ -26,7 +26,7 @@ from holdfast.runner import lifecycle
 def before_scenario(context, scenario):
     suite = MagicMock(initial_configs={"": os.environ["SET_UP"]}, cluster=SimpleNamespace(mutations=[]))
     suite.settings.keep = "none"
-    context.world = lifecycle.begin_scenario(suite, set())
+    context.world = context.holdfast_world = lifecycle.begin_scenario(suite, set())
 def after_scenario(context, scenario):
     lifecycle.finish_scenario(context.world, failed=scenario.status.has_failed(), abort=context.abort)
 """

@@ -11,6 +11,7 @@ from holdfast.base.cleaning import CleanUpFailed, CleanUps, raise_cleanup_errors
 from holdfast.base.errors import Broken, Unknown
 from holdfast.runner import vocabulary
 from holdfast.runner.vocabulary import Duration
+from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.world import Things, World
 from holdfast_examples.jewelry_shop.binding.shops import SlugGenerator
 from support.tests.explained import raises_explained
@@ -117,13 +118,11 @@ def test_features_and_profiles_use_the_same_names(tmp_path: Path, monkeypatch: p
     assert vocabulary.parts()["kitchen"] == "kitchen"
 
 
-def test_the_keepable_argument_takes_precedence_over_the_clean_ups_name() -> None:
-    world = World(mock.Mock(), "test")
-    world.register("remove the fence", mock.Mock(), keepable=False)
+def test_keep_skips_only_the_removal_of_test_data() -> None:
+    world = World(mock.Mock(profile=SHOP), "test")
+    world.register("remove the fence", mock.Mock())
     world.register("delete the notes", mock.Mock(), keepable=True)
-    world.register("remove the shop", mock.Mock())
-    world.register("close the line", mock.Mock())
-    assert [done.name for done in world.clean_ups.run(keep=True) if done.kept] == [
-        "remove the shop",
-        "delete the notes",
-    ]
+    Installation(world).clean_up("remove the shop", mock.Mock())
+    Installation(world).clean_up("close the line", mock.Mock())
+    kept = [done.name for done in world.clean_ups.run(keep=True) if done.kept]
+    assert kept == ["remove the shop", "delete the notes"]

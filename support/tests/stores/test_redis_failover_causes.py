@@ -9,7 +9,6 @@ import pytest
 
 from holdfast.base.waiting import Deadline
 from holdfast.checks.advice import logs_to_read
-from holdfast.scenario.world import BlamedFindings
 from holdfast.stores.redis import keys
 from holdfast.stores.redis.failover import MasterFailover
 from support.tests.stores.lab import ADDRESSES, address, wait_until, write
@@ -58,7 +57,7 @@ def test_a_dead_member_is_blamed_until_the_sentinel_is_reset(servers, settings, 
     world = with_sidecar(servers, settings)
     (cause,) = failover_of(world).downtime_causes(30)
     assert expected in cause
-    assert [finding.rule.code for finding in world.things.get(BlamedFindings).findings] == [DEAD_MEMBERS]
+    assert [finding.rule.code for finding in world.blamed_findings] == [DEAD_MEMBERS]
     cache = world.installation.cache
     assert cause in cache.findings(Deadline(10))
     cache.send_to_sentinel(cache.sentinels.pods()[0], ["SENTINEL", "RESET", "mymaster"])
@@ -80,7 +79,7 @@ def test_noreplicas_errors_are_reported_as_a_cause(servers, monkeypatch):
     servers.execute(ALONE[0], "CONFIG", "SET", "min-replicas-to-write", "1")
     write(traffic)
     assert "refuse 1 of the writes (NOREPLICAS)" in str(failover.explain(measurement, 30))
-    assert [finding.rule.code for finding in world.things.get(BlamedFindings).findings] == ["redis-waits-for-replica"]
+    assert [finding.rule.code for finding in world.blamed_findings] == ["redis-waits-for-replica"]
 
 
 @pytest.mark.parametrize(("container", "count"), [({}, 1), ({"container": "sentinel"}, 2)], ids=["same", "sidecar"])
@@ -104,7 +103,7 @@ def test_a_second_master_is_blamed_instead_of_the_missing_replica(servers, monke
     servers.execute(pair[0], "CONFIG", "SET", "min-replicas-to-write", "2")
     write(traffic)
     assert "2 masters, and most Sentinels report redis-0" in str(failover.explain(ongoing_outage(traffic), 300))
-    assert [finding.rule.code for finding in world.things.get(BlamedFindings).findings] == ["redis-several-masters"]
+    assert [finding.rule.code for finding in world.blamed_findings] == ["redis-several-masters"]
 
 
 def test_keys_that_cannot_be_removed_are_reported_with_their_run_prefix(servers, monkeypatch):

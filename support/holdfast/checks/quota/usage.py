@@ -15,7 +15,6 @@ from holdfast.scenario.platform.installation import Installation
 
 _SERVICE = "v1beta1.metrics.k8s.io"
 _SKEW_S = 5.0  # by which a node's clock may be ahead of holdfast's
-quantity = amount
 
 
 @dataclass(frozen=True, slots=True)
@@ -90,7 +89,7 @@ def parse_pod_metrics(body: Json, now: datetime) -> PodUsage:
     containers = {}
     for container in body.get("containers", []):
         used = container.get("usage", {})
-        containers[container["name"]] = (quantity(used.get("cpu", "0")), quantity(used.get("memory", "0")))
+        containers[container["name"]] = (amount(used.get("cpu", "0")), amount(used.get("memory", "0")))
     return PodUsage(body["metadata"]["name"], age, containers)
 
 

@@ -48,7 +48,7 @@ def runner_files(project: str, feature_files: Iterable[Path]) -> dict[str, Path 
     contents[f"{PACKAGES}/holdfast-{package.version}.dist-info/METADATA"] = metadata
     if clone_dir():
         contents |= {f"{SHIPPED}/{name}": shipped_dir() / name for name in ("features", "steps")}
-    names = [*_SETTINGS, *(["support/__init__.py"] if workspace == shipped_dir() else _FOLDERS)]
+    names = _SETTINGS if workspace == shipped_dir() else (*_SETTINGS, *_FOLDERS)
     contents |= {
         f"{project}/{name}": workspace / name
         for name in (*names, *(file.relative_to(workspace) for file in user_features))

@@ -80,7 +80,7 @@ def test(
                     record.publish_unfinished()
                 selection.validate_arguments(behave_arguments)
             runner = config.defaults["runner"]
-            if runner != "default" and not runner.startswith(("holdfast.", "behave.", "support.running.")):
+            if runner != "default" and not runner.startswith(("holdfast.", "behave.")):
                 progress.say(f"`holdfast test` has its own runner. To use yours, {runner}, run plain `behave`.")
             code, run_dir = _prepare_and_run(
                 record,

@@ -45,7 +45,6 @@ RESPONSE_TIMEOUT_S = 5.0  # the timeout for one response of a pod; no promise al
 _INGRESS_TIMEOUT_S = 12.0  # a proxy may try several pods
 _FORM_TYPE = "application/x-www-form-urlencoded"
 
-CleanUp = Callable[[str, Callable[[], None]], None]
 Kind = TypeVar("Kind", bound=Component)
 
 
@@ -72,12 +71,16 @@ class Installation:
         self.run = suite.run
         self.namespace = self.profile.cluster.namespace
         self.subject = world.subject  # the profile's entry that the scenario is about; empty for the whole system
-        self.clean_up: CleanUp = world.register
+        self._register_clean_up = world.register
         self.left_data = ScenarioLeftovers(world)
         # Maps a noun such as "database" to the store that a step has named.
         self.store_names_by_noun: dict[str, str] = {}
         self._suite = suite
         self._observer = suite.observer
+
+    def clean_up(self, name: str, action: Callable[[], None]) -> None:
+        """Run `action` when the scenario ends. A `name` that begins with "remove" marks test data, which KEEP keeps."""
+        self._register_clean_up(name, action, keepable=name.startswith("remove"))
 
     # Other namespaces
 

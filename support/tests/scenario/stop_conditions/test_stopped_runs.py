@@ -48,7 +48,7 @@ def before_scenario(context, scenario):
     watch = stop.StopMonitor(StopMarker(results_dir()), conditions)
     context.suite = MagicMock(initial_configs={"": ""}, cluster=SimpleNamespace(mutations=[]), stop=watch)
     context.suite.check_lease = watch.raise_if_stopped
-    context.world = lifecycle.begin_scenario(context.suite, set(map(str, scenario.tags)))
+    context.world = context.holdfast_world = lifecycle.begin_scenario(context.suite, set(map(str, scenario.tags)))
 """
 STEPS = """
 import os

@@ -78,7 +78,7 @@ def lock_out(world: World) -> None:
     """Revoke the platform's RBAC permissions in the first test cluster, until the scenario ends at the latest."""
     target = orders.ensure_cluster(platform_of(world)).target
     world.things.put(ClusterDisruption(time.monotonic()))
-    world.register("let the platform into its cluster again", lambda: restore_access(world), keepable=False)
+    world.register("let the platform into its cluster again", lambda: restore_access(world))
     target.lock_out()
 
 
