@@ -51,3 +51,7 @@ def raises_explained(
     if finding:
         codes = [cited.code for cited in explanation.findings]
         assert finding in codes, f"{finding!r} is not in {codes}"
+
+
+def texts(complaints):
+    return [str(complaint) for complaint in complaints]

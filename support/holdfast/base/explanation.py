@@ -14,8 +14,8 @@ console, the report and the exports read its fields. Only this module writes lab
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
-from dataclasses import KW_ONLY, dataclass, field, replace
-from typing import Any, Protocol, TypeGuard, runtime_checkable
+from dataclasses import dataclass, field, replace
+from typing import Any
 
 from holdfast.base.timeline import TimelineEntry, render_timeline
 
@@ -52,21 +52,41 @@ def _as_tuple(items: object) -> tuple[Any, ...]:
 _set_frozen_field = object.__setattr__  # lets a frozen dataclass normalise its arguments
 
 
-@runtime_checkable
-class CitedFinding(Protocol):
-    """The fields of a finding that an explanation needs. `holdfast.findings` has the full class."""
+@dataclass(frozen=True)
+class Problem:
+    """A complaint whose class says more than its text."""
+
+    text: str
+
+    def __str__(self) -> str:
+        return self.text
 
     @property
-    def code(self) -> str: ...
+    def is_lasting(self) -> bool:
+        """Whether it holds until somebody changes the installation, so that `eventually` fails at once."""
+        return False
+
+
+Complaint = str | Problem  # one thing that is wrong; `str()` gives its text
+
+
+class Final(Problem):
+    """A complaint that waiting cannot fix, such as a wrong setting. It makes `eventually` fail immediately."""
 
     @property
-    def text(self) -> str: ...
+    def is_lasting(self) -> bool:
+        return True
 
 
-class SlowSettings(str):
+class SlowSettings(Problem):
     """A complaint that the settings alone exceed the limit. Unlike a finding, it has no code and no fix."""
 
-    __slots__ = ()
+
+@dataclass(frozen=True)
+class CitedFinding(Problem):
+    """What an explanation and a result keep of a finding. `holdfast.findings` has the full class."""
+
+    code: str  # the stable identifier of its kind, such as "single-replica"
 
 
 @dataclass(frozen=True)
@@ -145,6 +165,9 @@ class Advice:
         return lines
 
 
+NO_ADVICE = Advice()
+
+
 def look_at(place: str) -> Advice:
     """Return the advice to look at one place, such as a log."""
     return Advice(look_at=(Suggestion(place),))
@@ -158,7 +181,7 @@ class RunStop:
     faults_ended: bool = True
 
 
-@dataclass(frozen=True)
+@dataclass(frozen=True, init=False)
 class Explanation:
     """Why a promise is broken or a result is inconclusive. `str()` renders it.
 
@@ -167,46 +190,64 @@ class Explanation:
     """
 
     headline: str  # one sentence for a product owner, with its full stop
-    _: KW_ONLY
-    causes: Sequence[str] = ()
-    context: Sequence[Detail] = ()  # what a reader needs to understand the observations, such as the request
-    observations: Sequence[str] = ()  # the most important first
-    details: Sequence[Detail] = ()
-    timeline: Sequence[TimelineEntry] = ()
-    remedies: Sequence[str] = ()  # what to do when no finding has a fix, such as correcting the profile
-    notes: Sequence[Detail] = ()  # what else happened, such as a failed clean-up
-    advice: Advice = Advice()
+    causes: Sequence[str]
+    context: Sequence[Detail]  # what a reader needs to understand the observations, such as the request
+    observations: Sequence[str]  # the most important first
+    details: Sequence[Detail]
+    timeline: Sequence[TimelineEntry]
+    remedies: Sequence[str]  # what to do when no finding has a fix, such as correcting the profile
+    notes: Sequence[Detail]  # what else happened, such as a failed clean-up
+    advice: Advice
     # These are not rendered.
-    findings: Sequence[CitedFinding] = ()  # their fixes become `advice`
-    blames_settings: bool = False  # the first observation is `SlowSettings`, so summaries show it before the causes
-    stop: RunStop | None = None
+    findings: Sequence[CitedFinding]  # their fixes become `advice`
+    blames_settings: bool  # the first observation is `SlowSettings`, so summaries show it before the causes
+    stop: RunStop | None
     # The runner adds these after the scenario.
-    known_defects: Sequence[str] = ()  # declared beforehand; they do not change the status
-    meanwhile: Sequence[str] = ()  # what the diagnosis found that may be unrelated
+    known_defects: Sequence[str]  # declared beforehand; they do not change the status
+    meanwhile: Sequence[str]  # what the diagnosis found that may be unrelated
 
-    def __post_init__(self) -> None:
-        _set_frozen_field(self, "headline", str(self.headline))
-        findings = list(_as_tuple(self.findings))
-        for finding in findings:
+    def __init__(
+        self,
+        headline: str,
+        *,
+        causes: Sequence[Complaint] = (),
+        context: Sequence[Detail] = (),
+        observations: Sequence[Complaint] = (),
+        details: Sequence[Detail] = (),
+        timeline: Sequence[TimelineEntry] = (),
+        remedies: Sequence[str] = (),
+        notes: Sequence[Detail] = (),
+        advice: Advice = NO_ADVICE,
+        findings: Sequence[CitedFinding] = (),
+        blames_settings: bool = False,
+        stop: RunStop | None = None,
+        known_defects: Sequence[str] = (),
+        meanwhile: Sequence[Complaint] = (),
+    ) -> None:
+        if not isinstance(advice, Advice):
+            raise TypeError(f"`advice` takes an Advice, not {type(advice).__name__}: use `remedies` for text")
+        cited = list(_as_tuple(findings))
+        for finding in cited:
             if not isinstance(finding, CitedFinding):
                 raise TypeError(f"`findings` takes findings, not {type(finding).__name__}: use `causes` for text")
-        _set_frozen_field(self, "observations", _as_tuple(self.observations))
-        if starts_with_slow_settings(self.observations):
-            _set_frozen_field(self, "blames_settings", True)
-        for name in ("causes", "observations", "remedies", "known_defects", "meanwhile"):
-            items = _as_tuple(getattr(self, name))
-            findings.extend(findings_among(items))
-            _set_frozen_field(self, name, tuple(complaint_text(item) for item in items))
-        # By identity, because findings about different workloads can have the same text.
-        _set_frozen_field(self, "findings", tuple({id(finding): finding for finding in findings}.values()))
-        for name in ("context", "details", "notes"):
-            items = _as_tuple(getattr(self, name))
-            _set_frozen_field(
-                self, name, tuple(item if isinstance(item, Detail) else Detail("", item) for item in items)
-            )
-        _set_frozen_field(self, "timeline", _as_tuple(self.timeline))
-        if not isinstance(self.advice, Advice):
-            raise TypeError(f"`advice` takes an Advice, not {type(self.advice).__name__}: use `remedies` for text")
+        causes, observations, meanwhile = _as_tuple(causes), _as_tuple(observations), _as_tuple(meanwhile)
+        cited += findings_among([*causes, *observations, *meanwhile])
+        vars(self).update(  # the class is frozen
+            headline=str(headline),
+            causes=_as_texts(causes),
+            context=_as_details(context),
+            observations=_as_texts(observations),
+            details=_as_details(details),
+            timeline=_as_tuple(timeline),
+            remedies=_as_texts(remedies),
+            notes=_as_details(notes),
+            advice=advice,
+            findings=tuple({id(finding): finding for finding in cited}.values()),  # equal ones may have different fixes
+            blames_settings=blames_settings or starts_with_slow_settings(observations),
+            stop=stop,
+            known_defects=_as_texts(known_defects),
+            meanwhile=_as_texts(meanwhile),
+        )
 
     def __str__(self) -> str:
         return "\n".join([self.headline, *map(str, self.entries())])
@@ -266,14 +307,22 @@ class Explanation:
         return [Detail(label, self.headline), *self.entries()]
 
 
+def _as_texts(items: object) -> tuple[str, ...]:
+    return tuple(str(item) for item in _as_tuple(items))
+
+
+def _as_details(items: object) -> tuple[Detail, ...]:
+    return tuple(item if isinstance(item, Detail) else Detail("", item) for item in _as_tuple(items))
+
+
 def labelled(label: str, text: str) -> str:
     """Return "Label: text", padded so that the texts of all lines start in the same column."""
     return f"{label}: ".ljust(len(INDENT)) + text
 
 
 def findings_among(complaints: Iterable[object]) -> list[CitedFinding]:
-    """Return those of a matcher's complaints that are configuration findings rather than plain strings."""
-    return [complaint for complaint in complaints if _is_finding(complaint)]
+    """Return those of a matcher's complaints that are configuration findings."""
+    return [complaint for complaint in complaints if isinstance(complaint, CitedFinding)]
 
 
 def starts_with_slow_settings(complaints: Sequence[object]) -> bool:
@@ -281,21 +330,16 @@ def starts_with_slow_settings(complaints: Sequence[object]) -> bool:
     return bool(complaints) and isinstance(complaints[0], SlowSettings)
 
 
-def complaint_text(complaint: object) -> str:
-    """Return the plain text of a complaint, which may be a `Finding` or a `Final`."""
-    if isinstance(complaint, str):
-        return str(getattr(complaint, "text", complaint))
-    return complaint.text if _is_finding(complaint) else str(complaint)
+def is_lasting(complaint: Complaint) -> bool:
+    return isinstance(complaint, Problem) and complaint.is_lasting
 
 
-def distinct_complaints(complaints: Iterable[str]) -> list[str]:
+def distinct_complaints(complaints: Iterable[Complaint]) -> list[Complaint]:
     """Return the complaints without duplicates, keeping the first object that has each text."""
-    by_text: dict[str, str] = {}
+    by_text: dict[str, Complaint] = {}
     for complaint in complaints:
-        by_text.setdefault(complaint_text(complaint), complaint)
+        by_text.setdefault(str(complaint), complaint)
     return list(by_text.values())
 
 
-def _is_finding(complaint: object) -> TypeGuard[CitedFinding]:
-    # The protocol alone would also accept a plugin's HTTP response with a `code` and a `text`.
-    return hasattr(complaint, "rule") and isinstance(complaint, CitedFinding)
+complaint_text = str

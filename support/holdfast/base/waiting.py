@@ -14,8 +14,8 @@ from typing import Generic, Protocol, TypeVar
 from hamcrest.core.matcher import Matcher
 
 from holdfast.base.errors import AccessDenied, Broken, Unknown, explanation_of
-from holdfast.base.explanation import LAST_ERROR, Advice, Explanation, complaint_text
-from holdfast.base.matchers.base import ComplaintMatcher, Final, explain_mismatch, mismatch, promised_by
+from holdfast.base.explanation import LAST_ERROR, Advice, Complaint, Explanation, is_lasting
+from holdfast.base.matchers.base import ComplaintMatcher, explain_mismatch, mismatch, promised_by
 from holdfast.base.timeline import Timeline
 
 T = TypeVar("T")
@@ -244,7 +244,7 @@ def _inconclusive(headline: str, last_error: Exception | None) -> Unknown:
 def _describe_value(value: object) -> str:
     """Return an observed value as text, or an empty string if that would be Python's repr."""
     if type(value).__str__ is not object.__str__ or type(value) in (int, float):
-        return complaint_text(value) if isinstance(value, str) else str(value)
+        return str(value)
     if not isinstance(value, list):
         return ""
     parts = [_describe_value(item) for item in value]
@@ -300,11 +300,11 @@ class _Poller(Generic[T]):
             self.timeline.add(self.elapsed, f"({error})")
             return
         self.error, self.observed_at = None, self.elapsed
-        complaints: Sequence[str] = ()
+        complaints: Sequence[Complaint] = ()
         if isinstance(self._matcher, ComplaintMatcher):
-            complaints = self._matcher.complaints(self.last)
+            complaints = self._matcher.check(self.last)
             matches = not complaints
-            self.has_final_complaint = any(isinstance(complaint, Final) for complaint in complaints)
+            self.has_final_complaint = any(is_lasting(complaint) for complaint in complaints)
         else:
             matches = self._matcher.matches(self.last)
         self.timeline.add(self.elapsed, self._describe_poll(complaints, matches=matches))
@@ -314,13 +314,13 @@ class _Poller(Generic[T]):
             self._matching_since = float("inf")
             self.connection_error = None
 
-    def _describe_poll(self, complaints: Sequence[str], *, matches: bool) -> str:
+    def _describe_poll(self, complaints: Sequence[Complaint], *, matches: bool) -> str:
         """Return the timeline text for the last poll: its value if that is readable, or else the matcher's result."""
         if description := _describe_value(self.last):
             return description
         if matches:
             return "as promised"
-        texts = dict.fromkeys(complaint_text(complaint) for complaint in complaints)
+        texts = dict.fromkeys(str(complaint) for complaint in complaints)
         return "; ".join(texts) or mismatch(self._matcher, self.last)
 
     def raise_if_delayed(self, reason: str, within: float) -> None:

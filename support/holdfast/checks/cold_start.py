@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from hamcrest import equal_to
 
 from holdfast.base.expect import expect
+from holdfast.base.explanation import Complaint
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.failover.failover import Failover, prepare_failover
@@ -93,7 +94,7 @@ def assert_cold_start_recovery(world: World, limit: float) -> None:
     """Raise Broken unless the system is healthy within `limit` seconds, accepts writes, and has no crash loops."""
     start, system = world.things.get(ColdStart), world.installation
 
-    def complaints(health: SystemHealth) -> list[str]:
+    def complaints(health: SystemHealth) -> list[Complaint]:
         return [*start.causes, *health.problems] if health.problems else []
 
     matcher: ComplaintMatcher[SystemHealth] = without_complaints("every workload healthy again", complaints)

@@ -13,7 +13,7 @@ from itertools import chain, product
 
 from holdfast.base.english import the
 from holdfast.base.errors import Unknown
-from holdfast.base.explanation import CAUSE, Detail, complaint_text
+from holdfast.base.explanation import CAUSE, Complaint, Detail
 from holdfast.base.waiting import Deadline
 from holdfast.checks.autoscaler.autoscaler import autoscaler_namespace
 from holdfast.failover.store import Store
@@ -55,11 +55,11 @@ class AreaDiagnosis:
 
     area: str
     observations: Sequence[str]
-    causes: Sequence[str] = field(default_factory=tuple)
+    causes: Sequence[Complaint] = field(default_factory=tuple)
 
     def lines(self) -> list[str]:
         """Return one line for each cause, followed by the observations."""
-        return [*(Detail(CAUSE, complaint_text(cause)).inline() for cause in self.causes), *self.observations]
+        return [*(Detail(CAUSE, str(cause)).inline() for cause in self.causes), *self.observations]
 
     def __str__(self) -> str:
         return "; ".join(self.lines())
@@ -92,9 +92,9 @@ def _affects_namespace(intent: intents.Intent, namespace: str) -> bool:
     return namespace in namespaces or intent.kind.startswith(("node-", "machine-", "cluster-"))
 
 
-def known_causes(system: Installation) -> list[str]:
+def known_causes(system: Installation) -> list[Complaint]:
     """Run all read-only checks, and return the problems that they find. Skip any check that fails to run."""
-    causes: list[str] = []
+    causes: list[Complaint] = []
     for area in ("parts", "addresses", "entrance", "growth", "pause", "fences"):
         try:
             if area == "growth":  # without a metrics API, the autoscaling scenarios are skipped, so it is no cause
@@ -141,7 +141,7 @@ def _find_errors(log: str) -> list[str]:
     return errors if termination_count > log.count(_TERMINATION_WARNING) else other_errors
 
 
-ObservationsAndCauses = tuple[Sequence[str], Sequence[str]]
+ObservationsAndCauses = tuple[Sequence[str], Sequence[Complaint]]
 
 
 def _check_workloads(system: Installation) -> ObservationsAndCauses:
@@ -150,7 +150,7 @@ def _check_workloads(system: Installation) -> ObservationsAndCauses:
     unexpected_endpoints: list[str] = []
     for service in system.service_reader.read():
         unexpected_endpoints.extend(service.describe_foreign_pods())
-    causes: list[str] = []
+    causes: list[Complaint] = []
     for state in states:
         causes.extend(state.complaints())
     for state in states:
@@ -212,7 +212,7 @@ def _check_databases(system: Installation) -> ObservationsAndCauses:
     for database in _databases(system):
         view = database.leadership(Deadline(MEMBER_QUERY_TIMEOUT_S))
         observations.append(str(view))
-        causes += [*view.disputes, *view.gaps]
+        causes += map(str, [*view.disputes, *view.gaps])
     return observations, causes
 
 
@@ -267,7 +267,7 @@ def _metrics_api_problem(system: Installation) -> str:
 def _check_failover_settings(system: Installation, limit: float = PROMISED_TAKEOVER_S) -> ObservationsAndCauses:
     """Report database settings that prevent a failover, or let it take longer than `limit` seconds."""
     observations: list[str] = []
-    causes: list[str] = []
+    causes: list[Complaint] = []
     for database in _databases(system):
         if isinstance(database, DiagnosesFailover):
             database_observations, database_causes = database.failover_report(limit)

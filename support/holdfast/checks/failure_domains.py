@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from itertools import chain
 
 from holdfast.base.errors import Skipped, Unknown
+from holdfast.base.explanation import Complaint
 from holdfast.checks.web.reach.proof import has_website_traffic, nodes_with_traffic
 from holdfast.failover.store import Store
 from holdfast.faults.base import blast_radius_of
@@ -27,7 +28,7 @@ from holdfast.verdicts.verdict import Measurement
 class LostFailureDomain(WorkloadIncident):
     """A website's loss of a node or a zone. The fault can end as soon as requests succeed again."""
 
-    def explain(self, seen: Measurement, limit: float) -> Sequence[str]:
+    def explain(self, seen: Measurement, limit: float) -> Sequence[Complaint]:
         """Return the likely causes of the downtime, starting with unready pods that the fault did not hit.
 
         Replacement pods that are still starting are left out.
@@ -135,7 +136,7 @@ def lose_zone(world: World, seconds: float) -> LostFailureDomain:
     zone, only_there = choose_domain(system, _zones_with_traffic(world, zones))
     fault = lost_nodes.simulated_node_loss_fault(world, zones[zone], seconds, f"in the zone {zone}")
     crowded = (name for name in only_there if name in system.website_workloads)
-    causes: list[str] = [
+    causes: list[Complaint] = [
         rules.ONE_NODE.found(f"every pod was in the lost zone {zone}: {name}").of(name, over="zone") for name in crowded
     ]
     causes += [f"{name} was in the lost zone {zone}" for name in only_there if name not in system.website_workloads]

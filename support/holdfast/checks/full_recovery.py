@@ -9,6 +9,7 @@ from functools import partial
 
 from holdfast.base.english import the
 from holdfast.base.errors import Broken, Unknown
+from holdfast.base.explanation import Complaint
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
 from holdfast.checks import cold_start
@@ -145,11 +146,11 @@ def _assert_lost_pods_are_back(world: World, name: str, limit: float) -> None:
     """Raise Broken unless all replicas are ready within `limit` seconds of a crash, or of the loss of every pod."""
     parts = world.installation.parts
 
-    def find_problems(_: Deadline) -> list[str]:
+    def find_problems(_: Deadline) -> list[Complaint]:
         state = parts.state(name)
         return [*state.complaints(), *(f"{pod.name} has not come back" for pod in lost_pods(world, state.ready))]
 
-    are_ready: ComplaintMatcher[list[str]] = without_complaints("all replicas ready", list)
+    are_ready: ComplaintMatcher[list[Complaint]] = without_complaints("all replicas ready", list)
     remaining = max(0.0, limit - _seconds_since_last_fault(world))
     world.eventually(find_problems, are_ready, remaining, f"{the(name, 'The')} is not healthy again within {limit:g} s")
     if not remaining:

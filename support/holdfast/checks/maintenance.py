@@ -8,7 +8,7 @@ from dataclasses import dataclass, replace
 from typing import cast
 
 from holdfast.base.errors import Broken, ExitCode, Refusal, Skipped, Unknown
-from holdfast.base.explanation import Explanation
+from holdfast.base.explanation import Complaint, Explanation
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, adaptive_interval
 from holdfast.checks import budgets, failure_domains
@@ -144,7 +144,7 @@ def drain_website_node(world: World) -> Incident:
     world.traffic.specification = replace(world.traffic.specification, dense_during_fault=False)
     node, only_there = failure_domains.node_with_traffic(world)
     start_counting_requests(world)
-    causes: list[str] = []
+    causes: list[Complaint] = []
     for name in system.website_workloads:
         causes.extend(budgets.find_drain_risks(system, name, node))
     causes += [f"{name} was on {node}" for name in only_there if name not in system.website_workloads]

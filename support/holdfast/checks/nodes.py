@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from itertools import chain
 
 from holdfast.base.errors import Unknown
-from holdfast.base.explanation import Explanation
+from holdfast.base.explanation import Complaint, Explanation
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
 from holdfast.checks import failure_domains
@@ -96,7 +96,7 @@ class LostNode(Incident):
             endpoints.append(MeasuredEndpoint(f"looks through {name}", measurement, verdict, attempts, fault))
         return endpoints
 
-    def explain(self, seen: Measurement, limit: float) -> Sequence[str]:
+    def explain(self, seen: Measurement, limit: float) -> Sequence[Complaint]:
         """Return the likely causes of the downtime, starting with workloads that ran only on the lost node."""
         del seen, limit
         before = {name: self.ready_pods_before.get(name, ()) for name in self.system.website_workloads}

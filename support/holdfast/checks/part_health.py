@@ -9,6 +9,7 @@ from functools import partial
 
 from holdfast.base.english import the
 from holdfast.base.errors import Broken, Unknown
+from holdfast.base.explanation import Complaint
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Deadline
 from holdfast.checks.full_recovery import WEBSITE, WHOLE_SYSTEM, assert_fully_recovered
@@ -58,18 +59,18 @@ def assert_healthy(world: World, part: str) -> None:
         incident.await_end()
     if part == WEBSITE and isinstance(system, SiteInstallation) and not latest_fault(world):
         require_observer_not_blocked(system, [open_page(system.website, system.profile.site)])
-    is_healthy: ComplaintMatcher[list[str]] = without_complaints("no health problems", list)
+    is_healthy: ComplaintMatcher[list[Complaint]] = without_complaints("no health problems", list)
     headline = f"{the(part, 'The')} is not healthy"
     with recovery_tracker_of(world).recording_timeout(timeout):
         world.eventually(partial(_find_problems, world, part), is_healthy, timeout, headline)
 
 
-def _find_problems(world: World, part: str, deadline: Deadline) -> list[str]:
+def _find_problems(world: World, part: str, deadline: Deadline) -> list[Complaint]:
     """Describe what is wrong with the part now."""
     system = world.installation
     if part == WHOLE_SYSTEM:
         names = [workload.name for workload in system.workloads]
-        problems = system.client_errors()
+        problems: list[Complaint] = list(system.client_errors())
     elif part == WEBSITE and system.profile.web:
         site = system.profile.site
         names = list(site.workloads)

@@ -10,7 +10,7 @@ from math import inf, nextafter
 from holdfast.base.english import counted
 from holdfast.base.errors import Broken, Skipped, Unknown, explanation_of
 from holdfast.base.expect import expect
-from holdfast.base.explanation import Detail, Explanation
+from holdfast.base.explanation import Complaint, Detail, Explanation
 from holdfast.checks import budgets, maintenance
 from holdfast.checks.failure_domains import LostFailureDomain
 from holdfast.checks.watch.endurance import keep_measuring
@@ -56,7 +56,7 @@ class DrainResult:
     window: FaultWindow
     moved_stores: Sequence[str] = ()  # the stores whose primary was on the node
     emptied_website: bool = False  # whether the drain could evict all pods of one of the website's workloads at once
-    causes: Sequence[str] = ()
+    causes: Sequence[Complaint] = ()
 
     @property
     def failures(self) -> list[Attempt]:
@@ -84,7 +84,7 @@ class RollingDrain(LostFailureDomain):
         self,
         limit: float,
         since: Moment | None = None,
-        causes: Sequence[str] = (),
+        causes: Sequence[Complaint] = (),
         figures: Sequence[ReportRow] = (),
         after: str = "",
     ) -> ExplainedVerdict:
@@ -186,7 +186,7 @@ def _drain_and_recover(incident: RollingDrain, node: str) -> DrainResult:
     world, system, traffic = incident.world, incident.system, incident.traffic
     world.things.put(PassedSafetyChecks())  # the previous drain may have changed which failover is safe
     moved_stores = _stores_with_primary_on(system, node)
-    risks: list[str] = []
+    risks: list[Complaint] = []
     for name in system.website_workloads if system.profile.web else ():
         risks.extend(budgets.find_drain_risks(system, name, node))
     incident.causes = [*risks, *(f'the primary of "{name}" was on {node}' for name in moved_stores)]

@@ -8,6 +8,7 @@ from dataclasses import dataclass, field, replace
 from math import ceil, inf
 
 from holdfast.base.errors import Unknown
+from holdfast.base.explanation import Complaint
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.checks import sample
 from holdfast.checks.autoscaler.latency import read_latency
@@ -54,7 +55,7 @@ class RequestStatistics(AboutTraffic):
     errors: Sequence[str]
     p95: float  # of the successes' latency
     needed: int  # with fewer requests, the result is inconclusive
-    causes: Sequence[str] = ()  # what was wrong meanwhile
+    causes: Sequence[Complaint] = ()  # what was wrong meanwhile
     masked_problems: Sequence[str] = ()  # what breaks the promise although a retry on another pod has hidden it
     gap: float = 0.0  # the upper bound of the longest time without a success, on the worst endpoint
     pause: float = 0.0  # the longest time without a request
@@ -161,7 +162,7 @@ def _fault_statistics(incident: Incident) -> RequestStatistics:
         attempts = traffic.attempts(*traffic.endpoint_probes)
     if journal.interrupted:
         raise Unknown(f"the test traffic was interrupted: {journal.end_reason}")
-    causes: Sequence[str] = ()
+    causes: Sequence[Complaint] = ()
     if isinstance(incident, Failover) and incident.noun == CACHE and _has_application(incident):
         causes = find_pods_out_of_service(incident).complaints()
     since = incident.requests_count_from
@@ -242,7 +243,7 @@ def statistics_of(
     attempts: Sequence[Attempt],
     since: float,
     needed: int,
-    causes: Sequence[str],
+    causes: Sequence[Complaint],
     pause: float = 0.0,
 ) -> RequestStatistics:
     """Compute the statistics of the attempts since a moment, in total and for each group of customers."""
@@ -309,7 +310,7 @@ def with_gaps(statistics: RequestStatistics, traffic: Traffic, since: float) -> 
 def has_error_rate_at_most(percent: float) -> ComplaintMatcher[RequestStatistics]:
     """Match if at most `percent` of the requests failed. Raise Unknown if there were too few requests."""
 
-    def complaints(statistics: RequestStatistics) -> list[str]:
+    def complaints(statistics: RequestStatistics) -> Sequence[Complaint]:
         problems = list(statistics.masked_problems)
         counted = statistics if percent else statistics.all_requests
         _require_enough_requests(counted)
@@ -330,7 +331,7 @@ def has_error_rate_at_most(percent: float) -> ComplaintMatcher[RequestStatistics
 
 
 def _allowing_for_gaps(
-    judge: Callable[[RequestStatistics], list[str]], is_safe: Callable[[RequestStatistics], bool]
+    judge: Callable[[RequestStatistics], list[Complaint]], is_safe: Callable[[RequestStatistics], bool]
 ) -> Callable[[RequestStatistics], list[str]]:
     """Wrap `judge` so that a gap in the measurement turns a pass into Unknown, unless every group `is_safe` anyway."""
 
@@ -344,14 +345,14 @@ def _allowing_for_gaps(
 
 
 def _matcher_with_evidence(
-    promise: str, judge: Callable[[RequestStatistics], list[str]]
+    promise: str, judge: Callable[[RequestStatistics], Sequence[Complaint]]
 ) -> ComplaintMatcher[RequestStatistics]:
     """Make a matcher from `judge` that passes only if enough requests were sent during the fault.
 
     A problem that `judge` returns fails the match, however few requests there were.
     """
 
-    def complaints(statistics: RequestStatistics) -> list[str]:
+    def complaints(statistics: RequestStatistics) -> Sequence[Complaint]:
         problems = judge(statistics)
         if statistics.effect and not problems:
             statistics.effect.require_enough_requests()
@@ -361,14 +362,14 @@ def _matcher_with_evidence(
 
 
 def _check_each_group(
-    judge: Callable[[RequestStatistics], list[str]], group: str = SERVED
-) -> Callable[[RequestStatistics], list[str]]:
+    judge: Callable[[RequestStatistics], Sequence[Complaint]], group: str = SERVED
+) -> Callable[[RequestStatistics], Sequence[Complaint]]:
     """Wrap `judge` so that it checks each group of customers separately, or only the named group.
 
     In the total, one group's successes could hide another's failures.
     """
 
-    def complaints(statistics: RequestStatistics) -> list[str]:
+    def complaints(statistics: RequestStatistics) -> Sequence[Complaint]:
         if group == SERVED and not statistics.groups:
             return judge(statistics)
         if group not in (SERVED, *statistics.groups):
@@ -388,7 +389,7 @@ def were_served_within(share: float, seconds: float, group: str = SERVED) -> Com
     `group` names one group of customers. By default, every group is judged separately.
     """
 
-    def complaints(statistics: RequestStatistics) -> list[str]:
+    def complaints(statistics: RequestStatistics) -> Sequence[Complaint]:
         _require_enough_requests(statistics)
         took = statistics.latency_percentile(share)
         if took > seconds >= statistics.low_rate_latency:
@@ -413,7 +414,7 @@ def were_served_within(share: float, seconds: float, group: str = SERVED) -> Com
 def has_no_gap_longer_than(seconds: float) -> ComplaintMatcher[RequestStatistics]:
     """Match if no gap between successful requests exceeds `seconds`. Raise Unknown if it is too close to tell."""
 
-    def complaints(statistics: RequestStatistics) -> list[str]:
+    def complaints(statistics: RequestStatistics) -> Sequence[Complaint]:
         _require_enough_requests(statistics)
         if statistics.gap <= seconds:
             return []

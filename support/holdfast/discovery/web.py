@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 
+from holdfast.base.explanation import Complaint
 from holdfast.base.hosts import bracket_ipv6, is_ip_address
 from holdfast.discovery.backends import Backend, Backends, Chain
 from holdfast.discovery.namespace import Namespace
@@ -40,7 +41,7 @@ class _Site:
     chain: Chain
     route: Route | None = None  # None unless `entry` has the route's URL
     comment: str = ""
-    risks: Sequence[str] = ()
+    risks: Sequence[Complaint] = ()
     bypass: str = ""  # completes "requests from inside the cluster ...", where they do not pass a load balancer
     host: str = ""  # that customers ask for, if it is known
     routed_path: str = "/"  # where customers find the Service whose URL is in `entry`

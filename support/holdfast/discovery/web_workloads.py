@@ -7,6 +7,7 @@ from typing import Any
 
 from pydantic import ValidationError
 
+from holdfast.base.explanation import Complaint
 from holdfast.discovery.backends import Backend, application_container
 from holdfast.discovery.web_ports import http_probe, is_grpc
 from holdfast.discovery.workload import DeclaredWorkload, DiscoveredComponent
@@ -92,7 +93,7 @@ def _summary(workload: DeclaredWorkload) -> str:
     return f"{kind} with {workload.size} {noun}"
 
 
-def _describe_autoscaler(workload: DeclaredWorkload) -> tuple[dict[str, Any], Mapping[str, str], Sequence[str]]:
+def _describe_autoscaler(workload: DeclaredWorkload) -> tuple[dict[str, Any], Mapping[str, str], Sequence[Complaint]]:
     """Return the profile keys for the workload's HPA, comments for those keys, and findings about missing metrics."""
     for body in workload.around.all("horizontalpodautoscalers"):
         spec, scale_target = body["spec"], body["spec"]["scaleTargetRef"]

@@ -8,6 +8,7 @@ from dataclasses import dataclass, field, replace
 from functools import cached_property
 from typing import Any
 
+from holdfast.base.explanation import Complaint
 from holdfast.clusters.asleep import FORMER_REPLICAS_ANNOTATION
 from holdfast.discovery.hints import is_role_label, pattern
 from holdfast.discovery.namespace import Namespace
@@ -50,7 +51,7 @@ class DiscoveredComponent:
     name: str
     what: str  # completes "<name> is ..."
     entry: Mapping[str, Any]
-    risks: Sequence[str] = ()  # findings, or plain texts
+    risks: Sequence[Complaint] = ()  # findings, or plain texts
     unseen: Sequence[str] = ()  # what cannot be checked without a run or a password
     comments: Mapping[str, str] = field(default_factory=dict)  # entry key -> YAML comment
     covers: Sequence[DeclaredWorkload] = ()  # the workloads that it accounts for, its poolers among them

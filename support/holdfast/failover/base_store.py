@@ -13,7 +13,7 @@ from typing import ClassVar, cast
 
 from holdfast.base.english import the
 from holdfast.base.errors import Skipped, Unknown
-from holdfast.base.explanation import complaint_text
+from holdfast.base.explanation import Complaint
 from holdfast.base.matchers import ComplaintMatcher, Final, without_complaints
 from holdfast.base.waiting import Deadline
 from holdfast.clients.sql import SqlError
@@ -65,16 +65,16 @@ class BaseStore(StoreWorkload, ABC):
     answers: ClassVar[Collection[Rule]] = (rules.NO_VOLUME, rules.PAUSED, rules.OUTDATED_PODS)
     disk_needed: ClassVar[int] = 16 * 2**20  # bytes that the writers of one scenario may take, with room to spare
     _settled: ClassVar[str] = "every member in sync with the others"
-    _cached_space_shortages: Sequence[str] | None = None
+    _cached_space_shortages: Sequence[Complaint] | None = None
 
     # What every store implements.
 
     @abstractmethod
-    def unsettled(self, deadline: Deadline) -> list[str]:
+    def unsettled(self, deadline: Deadline) -> Sequence[Complaint]:
         """Query every member, and report those that are down or behind. Raise AccessDenied if access is blocked."""
 
     @abstractmethod
-    def risks(self, deadline: Deadline) -> list[str]:
+    def risks(self, deadline: Deadline) -> Sequence[Complaint]:
         """Return the settings that could lose a confirmed write when a member fails.
 
         While there are any, holdfast refuses to inject such a failure. Each is a Finding or a plain string. Wrap a
@@ -121,11 +121,11 @@ class BaseStore(StoreWorkload, ABC):
         """
         return bool(self.entry.failover or (self.system.subject and not self.system.profile.web))
 
-    def problems(self, deadline: Deadline) -> list[str]:
+    def problems(self, deadline: Deadline) -> Sequence[Complaint]:
         """Report missing pods, and members that are down or behind."""
         return [*super().problems(deadline), *self.unsettled(deadline)]
 
-    def try_out(self) -> list[str]:
+    def try_out(self) -> Sequence[Complaint]:
         """Log in to the store without writing, and return its health problems. Raise AccessDenied if that is blocked.
 
         The command `holdfast profile check` calls this.
@@ -140,7 +140,7 @@ class BaseStore(StoreWorkload, ABC):
 
     def await_rejoin(self, world: World, within: float) -> None:
         """Wait until no member is down or behind. Raise Broken after `within` seconds."""
-        is_settled: ComplaintMatcher[list[str]] = without_complaints(self._settled, list)
+        is_settled: ComplaintMatcher[Sequence[Complaint]] = without_complaints(self._settled, list)
         world.eventually(self.unsettled, is_settled, within, f"{the(self.name, 'The')} has not fully recovered")
 
     def await_return(self, world: World) -> None:
@@ -187,11 +187,11 @@ class BaseStore(StoreWorkload, ABC):
 
         If `only` names an action, such as killing the primary, look just for settings that make it unsafe.
         """
-        queries: Mapping[Rule, Callable[[], Iterable[str]]] = {
+        queries: Mapping[Rule, Callable[[], Iterable[Complaint]]] = {
             rules.PAUSED: lambda: _failover_blockers(self),
             rules.UNSAFE_SETTING: lambda: self.risks(deadline),
             rules.SPLIT_BRAIN: lambda: _partition_risks(self),
-            rules.NO_VOLUME: lambda: [Final(complaint_text(risk)) for risk in self.outage_risks()],
+            rules.NO_VOLUME: lambda: [Final(str(risk)) for risk in self.outage_risks()],
             rules.DISK_LOW: self._initial_space_shortages,
             FEW_CONNECTIONS: lambda: connection_findings(self),
             rules.OTHER: lambda: _other_risks(self),
@@ -260,7 +260,7 @@ class BaseStore(StoreWorkload, ABC):
             durability = "DB-112"
         return {Stops.PRIMARY: durability, Stops.OUTAGE: durability, Stops.PARTITION: "DB-108"}
 
-    def isolated_write_risks(self, pod: Pod, /) -> Sequence[str]:
+    def isolated_write_risks(self, pod: Pod, /) -> Sequence[Complaint]:
         """Return the settings that let this member keep confirming writes while it is cut off."""
         del pod
         return [*self.risks(Deadline(MEMBER_QUERY_TIMEOUT_S)), *_partition_risks(self)]
@@ -299,7 +299,7 @@ class BaseStore(StoreWorkload, ABC):
             return []
         return [f"{self.entry.noun} data is not on a persistent volume: {', '.join(sorted(ephemeral))}"]
 
-    def space_shortages(self) -> Sequence[str]:
+    def space_shortages(self) -> Sequence[Complaint]:
         """Return a message for each volume that has too little free space for holdfast's test data."""
         pods = [] if self.system.profile.lacks.exec else self.ready_pods()
         folders = self._known_data_folders(pods[0]) if pods else []
@@ -308,7 +308,7 @@ class BaseStore(StoreWorkload, ABC):
         containers = [self.place(pod) for pod in pods]
         return disk_space.find_full_volumes(self.system.cluster, containers, folders, self.disk_needed)
 
-    def _initial_space_shortages(self) -> Sequence[str]:
+    def _initial_space_shortages(self) -> Sequence[Complaint]:
         """Return the storage shortages as they were at the first call, before holdfast wrote any test data."""
         # Not a cached_property: in Python 3.11 all stores would queue for its one lock.
         if self._cached_space_shortages is None:
@@ -416,18 +416,18 @@ def _data_outlives_pod(body: Json, container: str, folders: Sequence[str]) -> bo
     return all(is_on_claim(body, container, folder) for folder in folders)
 
 
-def _failover_blockers(store: BaseStore) -> Sequence[str]:
+def _failover_blockers(store: BaseStore) -> Sequence[Complaint]:
     """Return the setting that pauses automatic failover, as a list that is empty if there is none."""
     setting = store.failover_blocked() if isinstance(store, ReportsBlockedFailover) else ""
     return [Final(setting)] if setting else []
 
 
-def _partition_risks(store: BaseStore) -> Sequence[str]:
+def _partition_risks(store: BaseStore) -> Sequence[Complaint]:
     """Return the settings that lose confirmed writes in a network partition, if the store reports them."""
     return store.split_risks() if isinstance(store, ReportsPartitionRisks) else ()
 
 
-def _other_risks(store: BaseStore) -> Sequence[str]:
+def _other_risks(store: BaseStore) -> Sequence[Complaint]:
     """Return the settings that endanger a promise without making any fault unsafe, if the store reports them."""
     return store.other_risks() if isinstance(store, ReportsOtherRisks) else ()
 

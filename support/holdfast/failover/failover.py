@@ -14,7 +14,7 @@ from typing import Any, Literal, cast
 
 from holdfast.base.errors import Broken, Unknown
 from holdfast.base.expect import expect
-from holdfast.base.explanation import Advice, Explanation
+from holdfast.base.explanation import Advice, Complaint, Explanation
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, eventually
 from holdfast.clients.sql import SqlError
@@ -78,7 +78,7 @@ def prepare_store_incident(world: World, noun: str) -> Incident:
     if traffic and traffic.specification.dense_during_fault:
         traffic.raise_rate_for_sample()
 
-    downtime_causes: Sequence[str] = ()
+    downtime_causes: Sequence[Complaint] = ()
     if not injector(world).has_injected:  # after an earlier fault, a member may rightly be down
         if isinstance(store, LedStore) and store.has_primary_label:
             require_one_primary_under_traffic(world, store)
@@ -91,7 +91,7 @@ def prepare_store_incident(world: World, noun: str) -> Incident:
     return incident
 
 
-def _single_server_causes(store: BaseStore) -> list[str]:
+def _single_server_causes(store: BaseStore) -> list[Complaint]:
     """Return a finding if the store has one server and no failover, so that it is down while that server is.
 
     The general scenarios for such a store get none, because their limits allow for a restart.
@@ -142,7 +142,7 @@ class Failover(Incident):
         That must happen within `limit` seconds of the fault or, if `limit` is None, soon after writes resume.
         """
 
-        def complaints(leadership: Leadership) -> list[str]:
+        def complaints(leadership: Leadership) -> list[Complaint]:
             successor = leadership.leader
             if successor is None or successor.name == self.leader.name:
                 causes = self.downtime_causes(limit or math.inf)
@@ -169,13 +169,13 @@ class Failover(Incident):
 
     # Causes and figures for the report.
 
-    def explain(self, seen: Measurement, limit: float) -> Sequence[str]:
+    def explain(self, seen: Measurement, limit: float) -> Sequence[Complaint]:
         """Return the likely causes of this downtime: a slow endpoint, or else settings and unhealthy members."""
         if endpoint_delays := self.explain_slow_endpoint(seen, limit):
             return [*self.causes, *endpoint_delays]
         return [*self.downtime_causes(limit), *self.store.unsettled(Deadline(MEMBER_QUERY_TIMEOUT_S))]
 
-    def downtime_causes(self, limit: float) -> list[str]:
+    def downtime_causes(self, limit: float) -> Sequence[Complaint]:
         """Return the likely causes of a downtime longer than `limit` seconds.
 
         These are the causes recorded so far. If there are none, blame the store's timeouts if they exceed `limit`.
@@ -186,7 +186,7 @@ class Failover(Incident):
         slow_timeouts = "" if self.recovery_budget is NOT_DERIVED else self.recovery_budget.describe_excess(limit)
         return self.blame_slow_timeouts([slow_timeouts] if slow_timeouts else [])
 
-    def blame_slow_timeouts(self, causes: Sequence[str]) -> list[str]:
+    def blame_slow_timeouts(self, causes: Sequence[Complaint]) -> list[Complaint]:
         """Record these descriptions of long timeouts as findings that explain the step's failure, and return them."""
         findings = [rules.SLOW_FAILOVER.found(cause).of(self.store.name) for cause in causes]
         return record_causes(self.world, findings)

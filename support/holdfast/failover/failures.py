@@ -10,6 +10,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from holdfast.base.errors import Skipped, Unknown
+from holdfast.base.explanation import Complaint
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
 from holdfast.failover.base_store import BaseStore, find_any_store
@@ -362,7 +363,7 @@ def await_successor(incident: Failover) -> str:
     def successors(_: Deadline) -> list[str]:
         return [write.answered_by for write in incident.writes_after_takeover() if write.answered_by != former_leader]
 
-    def complaints(names: Sequence[str]) -> list[str]:
+    def complaints(names: Sequence[str]) -> list[Complaint]:
         if names:
             return []
         return [*incident.downtime_causes(_TAKEOVER_S), f"no member took over from {former_leader}"]

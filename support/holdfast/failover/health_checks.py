@@ -7,7 +7,7 @@ from dataclasses import dataclass, replace
 
 from holdfast.base.english import the
 from holdfast.base.errors import Broken, Skipped, Unknown, full_explanation_of
-from holdfast.base.explanation import Advice, Explanation
+from holdfast.base.explanation import Advice, Complaint, Explanation
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
 from holdfast.clients.sql import SqlError
@@ -100,7 +100,7 @@ def require_one_primary_under_traffic(world: World, store: LedStore) -> None:
 def has_replica_count(number: int) -> ComplaintMatcher[Leadership]:
     """Match if the primary has exactly this many replicas, and each could take over."""
 
-    def complaints(leadership: Leadership) -> list[str]:
+    def complaints(leadership: Leadership) -> list[Complaint]:
         if leadership.copies != number:
             return [f"{leadership.copies} replicas instead of {number}", *leadership.gaps]
         return list(leadership.gaps)
@@ -108,7 +108,7 @@ def has_replica_count(number: int) -> ComplaintMatcher[Leadership]:
     return without_complaints(f"{number} replicas that follow the primary", complaints)
 
 
-def all_replicas_follow() -> ComplaintMatcher[Sequence[str]]:
+def all_replicas_follow() -> ComplaintMatcher[Sequence[Complaint]]:
     """Match an empty list of replication problems, which means that every replica follows the primary."""
     return without_complaints("every other server replicating from the primary", lambda problems: problems)
 
@@ -124,12 +124,12 @@ def require_replicas_follow(world: World, store: LedStore) -> None:
 
 def require_all_members_healthy(world: World, store: BaseStore) -> None:
     """Raise Broken unless every member is soon ready, responds, and has caught up."""
-    is_healthy: ComplaintMatcher[list[str]] = without_complaints("every member ready and in sync", list)
+    is_healthy: ComplaintMatcher[Sequence[Complaint]] = without_complaints("every member ready and in sync", list)
     reason = f"A server of the {store.entry.noun} is missing or lagging"
     world.eventually(store.problems, is_healthy, world.suite.limits.at_rest, reason)
 
 
-def has_no_data_loss_risks() -> ComplaintMatcher[Sequence[str]]:
+def has_no_data_loss_risks() -> ComplaintMatcher[Sequence[Complaint]]:
     """Match if no setting puts confirmed data at risk."""
     return without_complaints("no setting that loses confirmed data when one member fails", lambda risks: risks)
 
@@ -140,7 +140,7 @@ def require_safe_settings(world: World, store: BaseStore, whom: str = "the prima
     `whom` names the failing member in the error message. All findings are attached to the report.
     """
 
-    def poll(deadline: Deadline) -> Sequence[str]:
+    def poll(deadline: Deadline) -> Sequence[Complaint]:
         # That finding is about the manager's record elsewhere, and proves nothing about these settings.
         return [finding for finding in store.findings(deadline, Stops.PRIMARY) if finding.rule is not SECOND_PRIMARY]
 

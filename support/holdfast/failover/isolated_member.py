@@ -10,6 +10,7 @@ from dataclasses import dataclass
 from holdfast.base.english import the
 from holdfast.base.errors import Broken, Skipped, Unknown
 from holdfast.base.expect import expect
+from holdfast.base.explanation import Complaint
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.failover.base_store import find_any_store
 from holdfast.failover.connections import connections_for_further_writer
@@ -39,7 +40,7 @@ class MemberWriter:
 
     probe: str
     member_name: str  # usually the primary, if the store has one
-    causes: Sequence[str]  # the settings that would let the member confirm writes alone
+    causes: Sequence[Complaint]  # the settings that would let the member confirm writes alone
 
 
 def member_writer_of(world: World) -> MemberWriter:
@@ -53,7 +54,7 @@ class IsolatedWrites:
 
     attempts: Sequence[Attempt]
     partition_start: Moment
-    causes: Sequence[str]
+    causes: Sequence[Complaint]
     role: str = "primary"  # what messages call the member
 
     @property
@@ -193,7 +194,7 @@ def stop_confirming_within(limit: float) -> ComplaintMatcher[IsolatedWrites]:
     The start of the partition is known only within bounds. If the verdict depends on them, it is inconclusive.
     """
 
-    def complaints(writes: IsolatedWrites) -> list[str]:
+    def complaints(writes: IsolatedWrites) -> list[Complaint]:
         member = f"the isolated {writes.role}"
         late_writes = _writes_started_after(limit, writes)
         if any(write.ok for write in late_writes):

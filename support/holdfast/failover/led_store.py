@@ -9,6 +9,7 @@ from typing import ClassVar
 
 from holdfast.base.english import the
 from holdfast.base.errors import Unknown
+from holdfast.base.explanation import Complaint
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Deadline, throughout
 from holdfast.failover.base_store import BaseStore, find_any_store, no_primary_skip
@@ -31,9 +32,9 @@ class Leadership:
     """Which member is the primary at one moment, according to all members and their failover manager."""
 
     seen: str  # a summary for messages
-    disputes: Sequence[str]  # why it is not certain that there is exactly one primary
+    disputes: Sequence[Complaint]  # why it is not certain that there is exactly one primary
     copies: int  # the number of replicas
-    gaps: Sequence[str]  # what keeps a replica from taking over
+    gaps: Sequence[Complaint]  # what keeps a replica from taking over
     leader: Pod | None = None
     term: int = 0  # rises with each election or promotion; 0 if the store has no such number
     partition: str = ""  # the partition that `leader` and `term` refer to, if each has its own leader
@@ -81,12 +82,12 @@ class LedStore(BaseStore):
         """Return whether one of these pods is the primary. Raise Unknown if the store has none."""
         return self.leading() in [pod.name for pod in pods]
 
-    def unsettled(self, deadline: Deadline) -> list[str]:
+    def unsettled(self, deadline: Deadline) -> Sequence[Complaint]:
         """Describe any disagreement about who is primary, and any replicas that are missing or lagging."""
         leadership = self.leadership(deadline)
         return [*leadership.disputes, *leadership.gaps]
 
-    def try_out(self) -> list[str]:
+    def try_out(self) -> Sequence[Complaint]:
         """Log in to the members, and return any disagreement about who is primary. Raise AccessDenied if blocked.
 
         The command `holdfast profile check` calls this.

@@ -15,7 +15,7 @@ from dataclasses import replace
 from functools import partial
 
 from holdfast.base.errors import Broken, Unknown, explanation_of
-from holdfast.base.explanation import Explanation
+from holdfast.base.explanation import Complaint, Explanation
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import eventually
 from holdfast.clients.sql import SqlError
@@ -317,7 +317,7 @@ def check_read_back(checkers: Sequence[Checker], incident: Incident, noun: str, 
     if not complaints:
         return Comparison(confirmed_data_phrase(noun), [])
 
-    causes: Sequence[str] = ()
+    causes: Sequence[Complaint] = ()
     if isinstance(store, ExplainsLostWrites):
         causes = record_causes(incident.world, attribute_to(store.name, store.why_lost(read.verdicts)))
     worst = max(read.verdicts, key=lambda verdict: len(verdict.lost), default=None)
@@ -348,7 +348,7 @@ def keeps_what_was_confirmed(
 def keeps_every_confirmed_write(
     places: int,
     event: str = "missing after failover",
-    causes: Sequence[str] = (),
+    causes: Sequence[Complaint] = (),
     needed_after: int = MIN_SUCCESSES,
     what: str = "writes",
     place_lost: Callable[[Sequence[LedgerVerdict]], Sequence[str]] = lambda _: (),
@@ -363,7 +363,7 @@ def keeps_every_confirmed_write(
     <what> <event>: 3", followed by the lines that the callback `place_lost` returns.
     """
 
-    def complaints(read: ReadBack) -> list[str]:
+    def complaints(read: ReadBack) -> list[Complaint]:
         results = run_checkers(read, checkers, needed_after=needed_after)
         violations = [verdict.reason for _, verdict in results if verdict.kind == "broken"]
         if violations or read.damage:

@@ -82,7 +82,7 @@ class ProcessesFrozen:
 
     @property
     def target(self) -> str:
-        return f"{' and '.join(self.processes)} in {', '.join(str(place) for place in self.places)}"
+        return f"{' and '.join(map(str, self.processes))} in {', '.join(str(place) for place in self.places)}"
 
     @property
     def namespace(self) -> str:

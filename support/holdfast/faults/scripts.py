@@ -8,11 +8,13 @@ from __future__ import annotations
 
 import shlex
 from collections.abc import Sequence
+from dataclasses import dataclass
 from typing import ClassVar
 
 
-class Processes(str):
-    """Selects processes in a container. The value names a shell function that prints their PIDs, main one first.
+@dataclass(frozen=True)
+class Processes:
+    """Selects processes in a container. `name` is that of a shell function that prints their PIDs, main one first.
 
     `finder` is the source of that function, unless it is built in. It may call the built-in functions.
     """
@@ -21,12 +23,11 @@ class Processes(str):
     MAIN: ClassVar[Processes]  # only that server process
     CONTAINER: ClassVar[Processes]  # all processes, except for a PID 1 that only launches others
 
-    finder: str
+    name: str
+    finder: str = ""
 
-    def __new__(cls, name: str, finder: str = "") -> Processes:
-        instance = super().__new__(cls, name)
-        instance.finder = finder
-        return instance
+    def __str__(self) -> str:
+        return self.name
 
 
 Processes.APPLICATION, Processes.MAIN, Processes.CONTAINER = map(Processes, ("application", "main", "container"))

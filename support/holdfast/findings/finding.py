@@ -2,15 +2,12 @@
 
 from __future__ import annotations
 
-import copy
 from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import KW_ONLY, dataclass, field
+from dataclasses import KW_ONLY, dataclass, field, replace
 from enum import Enum
-from types import MappingProxyType
 from typing import Any
 
-from holdfast.base.explanation import complaint_text
-from holdfast.base.matchers import Final
+from holdfast.base.explanation import CitedFinding, Complaint, is_lasting
 from holdfast.findings.change import Change
 
 PromiseIds = Sequence[str]  # such as ("WB-102", "WB-103")
@@ -66,49 +63,36 @@ class Rule:
         if not isinstance(self.explains, str | None):  # a released plugin may read its string back
             object.__setattr__(self, "explains", _as_tuple(self.explains))
 
-    def found(self, seen: str, promises: PromiseIds | None = None, *, passing: bool = False) -> Finding:
+    def found(self, seen: Complaint, promises: PromiseIds | None = None, *, passing: bool = False) -> Finding:
         """Create a finding of this rule with the message `seen`, which should name the object and the setting.
 
         `promises` overrides the rule's promises at risk. Set `passing` if the finding is transient, so that the safety
         checks wait for it to clear.
         """
-        finding = Finding(seen) if passing else _LastingFinding(seen)
-        finding.rule = self
-        finding.promises = self.promises if promises is None else _as_tuple(promises)
-        return finding
+        at_risk = self.promises if promises is None else _as_tuple(promises)
+        return Finding(str(seen), self.code, self, at_risk, is_transient=passing)
 
 
-class Finding(str):
-    """One occurrence of a rule in an installation. Make it with `Rule.found`.
-
-    It is a string only because plugins may treat it as one. holdfast reads its fields.
-    """
+@dataclass(frozen=True)
+class Finding(CitedFinding):
+    """One occurrence of a rule in an installation. Make it with `Rule.found`."""
 
     rule: Rule
     promises: PromiseIds
+    _: KW_ONLY
+    is_transient: bool = False
     about: str = ""  # the name of the workload, if that is not the one which was assessed
-    facts: Mapping[str, str] = MappingProxyType({})  # what the detection passes on to the fix
-    _changes: Sequence[Change] = ()
-
-    @property
-    def code(self) -> str:
-        """The stable identifier of this kind of finding, such as "single-replica"."""
-        return self.rule.code
-
-    @property
-    def text(self) -> str:
-        """What was observed, as a plain string."""
-        return str(self)
+    facts: Mapping[str, str] = field(default_factory=dict, compare=False)  # what the detection passes on to the fix
+    own_changes: Sequence[Change] = field(default=(), compare=False)
 
     @property
     def is_lasting(self) -> bool:
-        """Whether the finding holds until somebody changes the installation."""
-        return isinstance(self, Final)
+        return not self.is_transient
 
     @property
     def changes(self) -> Sequence[Change]:
         """The steps that fix this finding. If none were set, the only step is the rule's general advice."""
-        return self._changes or [Change(self.rule.fix, recipe=f"{self.code}-in-words")]
+        return self.own_changes or [Change(self.rule.fix, recipe=f"{self.code}-in-words")]
 
     @property
     def explains(self) -> PromiseIds:
@@ -129,39 +113,27 @@ class Finding(str):
 
         `workload` is the name of the affected workload. `facts` are any other values that the fix needs.
         """
-        finding = copy.copy(self)
-        finding.about = workload or self.about
-        finding.facts = {**self.facts, **facts}
-        return finding
+        return replace(self, about=workload or self.about, facts={**self.facts, **facts})
 
     def with_text(self, text: str) -> Finding:
-        """Return a copy of the finding with its message replaced by `text`."""
-        finding = type(self)(text)
-        vars(finding).update(vars(self))
-        return finding
+        return replace(self, text=text)
 
     def changed_by(self, changes: Sequence[Change]) -> Finding:
         """Return a copy of the finding that recommends `changes` as the steps to fix it."""
-        finding = copy.copy(self)
-        finding._changes = changes
-        return finding
+        return replace(self, own_changes=changes)
 
 
-class _LastingFinding(Finding, Final):
-    """A finding at which a poll gives up at once, because waiting cannot help."""
-
-
-def as_findings(risks: Iterable[str], rule: Rule, promises: PromiseIds = ()) -> list[Finding]:
+def as_findings(risks: Iterable[Complaint], rule: Rule, promises: PromiseIds = ()) -> list[Finding]:
     """Convert the risks that a plugin reports to `Finding` objects.
 
-    A plain string becomes a finding of `rule` that puts `promises` at risk. A `Finding` is kept unchanged.
+    A string or a `Final` becomes a finding of `rule` that puts `promises` at risk. A `Finding` is kept unchanged.
     """
     findings = []
     for risk in risks:
         if isinstance(risk, Finding):
             findings.append(risk)
         else:
-            findings.append(rule.found(complaint_text(risk), promises, passing=not isinstance(risk, Final)))
+            findings.append(rule.found(str(risk), promises, passing=not is_lasting(risk)))
     return findings
 
 

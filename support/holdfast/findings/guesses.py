@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 from holdfast.base.inferred import mark_inferred
 from holdfast.findings.finding import Finding
 
@@ -19,9 +21,8 @@ def as_guess(finding: Finding, *, unless: bool = False) -> Finding:
 
 def as_confirmed(guess: Finding) -> Finding:
     """Return the finding without its "inferred" remark, for when a running server has confirmed it."""
-    confirmed = guess.with_text(guess.facts[_UNMARKED_TEXT])
-    confirmed.facts = {name: value for name, value in guess.facts.items() if name != _UNMARKED_TEXT}
-    return confirmed
+    facts = {name: value for name, value in guess.facts.items() if name != _UNMARKED_TEXT}
+    return replace(guess, text=guess.facts[_UNMARKED_TEXT], facts=facts)
 
 
 def is_guess(finding: Finding) -> bool:

@@ -4,6 +4,7 @@ The plugin's `discover` function receives the `Namespace` and its workloads, and
 profile entry.
 """
 
+from holdfast.base.explanation import Complaint
 from holdfast.discovery.addresses import Address
 from holdfast.discovery.compat import at_source, is_known, rolled_out, target_of
 from holdfast.discovery.endpoints import Mentions, follows_a_label, services_for_writes, with_endpoints
@@ -34,6 +35,7 @@ __all__ = [
     "NO_LOGIN",
     "Address",
     "Change",
+    "Complaint",
     "DeclaredWorkload",
     "DiscoveredComponent",
     "Finding",

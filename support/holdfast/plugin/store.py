@@ -24,7 +24,7 @@ To support entries with `external`, set the section's `outside_keys`, and pass a
 
 from holdfast.base.english import the
 from holdfast.base.errors import AccessDenied, Broken, Refusal, Skipped, Unknown, explanation_of, unsafe_target
-from holdfast.base.explanation import Explanation
+from holdfast.base.explanation import Complaint, Explanation
 from holdfast.base.hosts import with_port
 from holdfast.base.matchers import Final, without_complaints
 from holdfast.base.waiting import Deadline, eventually
@@ -108,6 +108,7 @@ __all__ = [
     "Change",
     "Checker",
     "ClientTls",
+    "Complaint",
     "ConnectionLimit",
     "ConsumesMessages",
     "Converged",

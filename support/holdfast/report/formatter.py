@@ -20,7 +20,7 @@ from allure_behave.formatter import AllureFormatter
 from behave.formatter.base import Formatter
 
 from holdfast.base.errors import ExitCode
-from holdfast.base.explanation import Explanation
+from holdfast.base.explanation import Complaint, Explanation
 from holdfast.base.os_errors import is_disk_full
 from holdfast.base.terminal import escape_for_terminal
 from holdfast.report import behave_record, scenario_runs
@@ -80,14 +80,14 @@ def _print_details(lines: Iterable[str]) -> None:
         print(escape_for_terminal(redact(line)), file=sys.__stdout__, flush=True)
 
 
-def add_diagnosed_causes(causes: Sequence[str], meanwhile: Sequence[str] = ()) -> None:
+def add_diagnosed_causes(causes: Sequence[Complaint], meanwhile: Sequence[Complaint] = ()) -> None:
     """Add diagnosed causes to the running scenario's failure message, and print them.
 
     `meanwhile` lists events that happened at the same time but may be unrelated.
     """
     if _active is not None:
-        _active.listener.causes.extend(causes)
-        _active.listener.meanwhile.extend(meanwhile)
+        _active.listener.causes.extend(map(str, causes))
+        _active.listener.meanwhile.extend(map(str, meanwhile))
     _print_details(str(entry) for entry in diagnosis_entries(causes, meanwhile))
 
 

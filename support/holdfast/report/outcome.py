@@ -27,10 +27,10 @@ from holdfast.base.explanation import (
     REMEDY,
     SEEN,
     Advice,
+    Complaint,
     Detail,
     Explanation,
     Suggestion,
-    complaint_text,
 )
 from holdfast.base.plain_text import as_explanation, parse_message
 from holdfast.base.shortening import merge_complaints
@@ -246,7 +246,7 @@ def with_diagnosis(
 
     def select_new(complaints: Iterable[str]) -> list[str]:
         """Return the first few of these problems that the message's first lines do not mention yet."""
-        texts = merge_complaints([complaint_text(complaint) for complaint in complaints])
+        texts = merge_complaints([str(complaint) for complaint in complaints])
         return [text for text in texts if text not in first_lines][:_MAX_CAUSES]
 
     new_causes = select_new(causes)
@@ -296,10 +296,10 @@ def _suggest_evidence(outcome: AllureOutcome, attached: Sequence[str]) -> list[S
     return []
 
 
-def diagnosis_entries(causes: Iterable[str], meanwhile: Iterable[str]) -> list[Detail]:
+def diagnosis_entries(causes: Iterable[Complaint], meanwhile: Iterable[Complaint]) -> list[Detail]:
     """Return the first results of a diagnosis, for printing below behave's own output."""
-    entries = [Detail(CAUSE, complaint_text(cause)) for cause in causes]
-    entries += [Detail(MEANWHILE, complaint_text(event)) for event in meanwhile]
+    entries = [Detail(CAUSE, str(cause)) for cause in causes]
+    entries += [Detail(MEANWHILE, str(event)) for event in meanwhile]
     return list(dict.fromkeys(entries))[:_MAX_CAUSES]
 
 

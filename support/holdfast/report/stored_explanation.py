@@ -6,25 +6,17 @@ A result has the fields under `statusDetails.explanation`, beside the rendered `
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
-from dataclasses import asdict, dataclass, replace
+from dataclasses import asdict, replace
 from typing import Any
 
 import attr
 from allure_commons.model2 import StatusDetails
 
-from holdfast.base.explanation import Advice, Detail, Explanation, RunStop, Suggestion
+from holdfast.base.explanation import Advice, CitedFinding, Detail, Explanation, RunStop, Suggestion
 from holdfast.base.plain_text import parse_message
 from holdfast.base.public_text import PUBLIC_TEXT
 from holdfast.base.timeline import TimelineEntry
 from holdfast.report.redaction import redact
-
-
-@dataclass(frozen=True)
-class StoredFinding:
-    """The code and the text of a finding, as a result file stores them."""
-
-    code: str
-    text: str
 
 
 @attr.s
@@ -113,7 +105,7 @@ def from_json(document: Mapping[str, Any]) -> Explanation:
         notes=read_details("notes"),
         advice=Advice(read_suggestions("changes"), _as_text(advice.get("prove", "")), read_suggestions("look_at")),
         findings=[
-            StoredFinding(_as_text(item["code"]), _as_text(item["text"])) for item in document.get("findings", ())
+            CitedFinding(_as_text(item["text"]), _as_text(item["code"])) for item in document.get("findings", ())
         ],
         blames_settings=document.get("blames_settings", False),
         stop=RunStop(_as_text(stop["summary"]), stop["faults_ended"]) if stop else None,
@@ -152,7 +144,7 @@ def _as_text(value: object) -> str:
 
 def _as_document(explanation: Explanation) -> dict[str, Any]:
     """Convert an explanation to a dict without its empty fields. Secrets are not masked."""
-    findings = [StoredFinding(finding.code, finding.text) for finding in explanation.findings]
+    findings = [CitedFinding(finding.text, finding.code) for finding in explanation.findings]
     document = asdict(replace(explanation, findings=findings))
     return {name: value for name, value in document.items() if getattr(explanation, name)}
 

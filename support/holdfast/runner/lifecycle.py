@@ -15,7 +15,7 @@ from typing import Any, NoReturn
 
 from holdfast.base.cleaning import raise_cleanup_errors
 from holdfast.base.errors import ExitCode, Refusal, Unknown
-from holdfast.base.explanation import complaint_text
+from holdfast.base.explanation import Complaint
 from holdfast.base.interrupts import defer_signals, is_stopping, raise_keyboard_interrupt
 from holdfast.base.limits import Limits
 from holdfast.base.progress import ProgressReporter
@@ -450,13 +450,13 @@ def _collect_diagnostics(world: World) -> None:
 def _diagnose_platform(world: World) -> None:
     """Inspect the platform for likely causes of a failure, and add them to the scenario's result."""
     try:
-        causes = [*describe_faults_of_other_runs(world.installation), *unexplained_restarts(world)]
+        causes: list[Complaint] = [*describe_faults_of_other_runs(world.installation), *unexplained_restarts(world)]
         problems = known_causes(world.installation)
         if is_fault_ongoing(world):  # what was found may be the run's own doing
             meanwhile = problems
         else:
             causes += problems
-            meanwhile = [] if causes else logged_errors(world.installation)
+            meanwhile = [] if causes else list(logged_errors(world.installation))
     except Exception as error:  # a diagnosis must never hide what went wrong before it
         attach_text("The platform could not be diagnosed", f"{type(error).__name__}: {error}")
         return
@@ -465,6 +465,6 @@ def _diagnose_platform(world: World) -> None:
     add_diagnosed_causes(causes, meanwhile)
     attach_text(
         "Diagnosis of the platform",
-        "\n".join(map(complaint_text, [*causes, *meanwhile]))
+        "\n".join(map(str, [*causes, *meanwhile]))
         or "No cause was found in workloads, Services, autoscalers, failover or NetworkPolicies.",
     )

@@ -13,6 +13,7 @@ from typing import Self, cast
 
 from holdfast.base.english import the
 from holdfast.base.errors import Unknown
+from holdfast.base.explanation import Complaint
 from holdfast.base.matchers import without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
 from holdfast.clients.sql import SqlError
@@ -64,9 +65,9 @@ class Incident:
     leader: Pod | None  # the primary before the fault; None if there is none, or the fault does not involve it
 
     # For explaining a broken promise.
-    causes: Sequence[str] = field(default=(), kw_only=True)  # what was already wrong before the fault
+    causes: Sequence[Complaint] = field(default=(), kw_only=True)  # what was already wrong before the fault
     # Earlier problems that explain only a long downtime.
-    known_downtime_causes: Sequence[str] = field(default=(), init=False)
+    known_downtime_causes: Sequence[Complaint] = field(default=(), init=False)
     missing: str = field(default="missing after failover", kw_only=True)  # the wording for lost writes
     # Returns the causes of downtime after the fault has ended. It is called with the limit, once that has passed.
     aftermath: Callable[[float], Sequence[str]] = field(default=lambda _: (), kw_only=True)
@@ -132,7 +133,7 @@ class Incident:
         self,
         limit: float,
         since: Moment | None = None,
-        causes: Sequence[str] = (),
+        causes: Sequence[Complaint] = (),
         figures: Sequence[ReportRow] = (),
         after: str = "",
     ) -> ExplainedVerdict:
@@ -334,12 +335,12 @@ class Incident:
         del ways, limit
         return ()
 
-    def explain(self, seen: Measurement, limit: float) -> Sequence[str]:
+    def explain(self, seen: Measurement, limit: float) -> Sequence[Complaint]:
         """Return the likely causes to show if the measured downtime `seen` exceeds the limit."""
         del seen, limit
         return self.causes
 
-    def blame_known_causes(self) -> list[str]:
+    def blame_known_causes(self) -> Sequence[Complaint]:
         """Record and return the causes of downtime that were known before the fault."""
         return record_causes(self.world, self.known_downtime_causes)
 
@@ -348,7 +349,7 @@ class Incident:
         del limit
         return ()
 
-    def data_loss_causes(self) -> Sequence[str]:
+    def data_loss_causes(self) -> Sequence[Complaint]:
         """Return the causes to show if confirmed writes are missing."""
         return self.causes
 
@@ -361,7 +362,7 @@ class Incident:
 class WorkloadIncident(Incident):
     """A fault in a workload, or in the calls to it, that involves no primary."""
 
-    def explain(self, seen: Measurement, limit: float) -> Sequence[str]:
+    def explain(self, seen: Measurement, limit: float) -> Sequence[Complaint]:
         """Return likely causes of too much downtime: problems known before the fault, then the workloads'
         current ones.
         """
@@ -371,7 +372,7 @@ class WorkloadIncident(Incident):
             causes.extend(workload.problems(Deadline(_HEALTH_CHECK_TIMEOUT_S)))
         return causes
 
-    def blame_known_causes(self) -> list[str]:
+    def blame_known_causes(self) -> Sequence[Complaint]:
         """Record and return the causes of downtime that were known before the fault, including a single replica."""
         return record_causes(self.world, [*self.known_downtime_causes, *self._single_replicas()])
 

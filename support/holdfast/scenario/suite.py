@@ -9,6 +9,7 @@ from typing import Generic, Protocol, TypeVar
 
 from holdfast.base.cleaning import CleanUps
 from holdfast.base.errors import Unknown
+from holdfast.base.explanation import Complaint
 from holdfast.base.limits import Limits
 from holdfast.base.settings import RunSettings
 from holdfast.base.waiting import Deadline
@@ -28,10 +29,10 @@ class Component(Protocol):
 
     name: str  # as the profile calls it
 
-    def problems(self, deadline: Deadline) -> list[str]:
+    def problems(self, deadline: Deadline) -> Sequence[Complaint]:
         """Return what is wrong with the component now, or an empty list if it is healthy."""
 
-    def unsettled(self, deadline: Deadline) -> list[str]:
+    def unsettled(self, deadline: Deadline) -> Sequence[Complaint]:
         """Return the temporary problems that must clear before a fault is injected.
 
         Empty if the component is stable.

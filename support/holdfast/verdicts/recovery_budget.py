@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from holdfast.base.explanation import SlowSettings
+from holdfast.base.explanation import Complaint, SlowSettings
 from holdfast.base.inferred import mark_inferred
 
 _STARTUP_TITLE = "startup of all pods"  # the title of a fixed allowance, for which no setting is to blame
@@ -35,7 +35,7 @@ class RecoveryBudget:
     def __str__(self) -> str:
         return mark_inferred(f"{self.title}: {self.formula} = {self.seconds:g} s", "settings and fixed allowances")
 
-    def describe_excess(self, limit: float) -> str:
+    def describe_excess(self, limit: float) -> Complaint:
         """Return a message if the configured timeouts add up to more than `limit` seconds of recovery time,
         or else "".
         """

@@ -9,8 +9,8 @@ import pytest
 from holdfast.base.cleaning import CleanUpFailed, CleanupResult, raise_cleanup_errors
 from holdfast.base.errors import AccessDenied, Broken, ExitCode, Refusal, Skipped, Unknown, explanation_of
 from holdfast.base.expect import expect
-from holdfast.base.explanation import LAST_ERROR, REMEDY, Advice, Detail, Explanation, Suggestion
-from holdfast.base.matchers.base import ComplaintMatcher, Final, without_complaints
+from holdfast.base.explanation import LAST_ERROR, REMEDY, Advice, Detail, Explanation, Final, Suggestion
+from holdfast.base.matchers.base import ComplaintMatcher, without_complaints
 from holdfast.base.ownership import NotOwned
 from holdfast.base.plain_text import parse_message
 from holdfast.base.timeline import TimelineEntry

@@ -3,8 +3,7 @@
 import pytest
 
 from holdfast.base.errors import Broken
-from holdfast.base.explanation import Advice, Detail, Explanation, Suggestion
-from holdfast.report.stored_explanation import StoredFinding
+from holdfast.base.explanation import Advice, CitedFinding, Detail, Explanation, Suggestion
 from support.tests.explained import raises_explained
 
 FIELDS = ("headline", "context", "observation", "detail", "remedy", "note", "change", "finding")
@@ -16,7 +15,7 @@ EXPLANATION = Explanation(
     remedies=["remedy"],
     notes=[Detail("", "note")],
     advice=Advice((Suggestion("change"),)),
-    findings=[StoredFinding("finding", "")],
+    findings=[CitedFinding("", "finding")],
 )
 
 

@@ -9,7 +9,7 @@ import pytest
 from holdfast import expect, without_complaints
 from holdfast.base.errors import Broken, ExitCode, Refusal, Skipped, Unknown, explanation_of
 from holdfast.base.explanation import Advice, Explanation
-from holdfast.findings.finding import Finding, Rule, Stops
+from holdfast.findings.finding import Rule, Stops
 from holdfast.report.console import redact_error
 from holdfast.report.outcome import describe_error
 from holdfast.scenario.injection.injector import _mention_traces
@@ -77,7 +77,7 @@ class HttpComplaint:
         return "no answer"
 
 
-@pytest.mark.parametrize("complaint", [HttpComplaint(), Finding("no answer")], ids=["code and text", "no rule"])
+@pytest.mark.parametrize("complaint", [HttpComplaint()])
 def test_a_complaint_that_only_resembles_a_finding_is_plain_text(complaint):
     with pytest.raises(Broken) as raised:
         expect([complaint], without_complaints("nothing", list), "Down")

@@ -25,7 +25,7 @@ from holdfast.stores.postgres.settings import failover_settings
 from holdfast_examples.jewelry_shop.binding.installation import JewelryShop
 from holdfast_examples.jewelry_shop.binding.settings import JewelryShopSettings
 from support.tests import diagnoses
-from support.tests.explained import raises_explained
+from support.tests.explained import raises_explained, texts
 from support.tests.fakes.shop_profile import SHOP
 
 NS = "jewelry-shop"
@@ -154,7 +154,7 @@ def test_the_cause_is_named_first(area: str, changes: dict[str, Any], cause: str
     finding = diagnosis.diagnose(shop(**changes), area)
     assert cause in mismatch(diagnoses.names_no_cause(), finding)
     assert cause in finding.lines()[0]
-    assert cause in "\n".join(diagnosis.known_causes(shop(**changes)))
+    assert cause in "\n".join(texts(diagnosis.known_causes(shop(**changes))))
 
 
 @pytest.mark.parametrize(
@@ -202,13 +202,13 @@ def test_a_system_may_do_without_network_policies() -> None:
 def test_a_job_that_gets_the_requests_of_customers_is_one_clear_cause() -> None:
     message = "the Service nginx-service also leads to pod a-migration, which does not belong to the Deployment nginx"
     assert [message] == [
-        cause for cause in diagnosis.known_causes(shop(strangers=["a-migration"])) if "a-migration" in cause
+        cause for cause in texts(diagnosis.known_causes(shop(strangers=["a-migration"]))) if "a-migration" in cause
     ]
 
 
 def test_a_service_that_leads_to_a_port_where_nobody_listens_is_one_clear_cause() -> None:
     message = "nginx-service routes to port 8001, where no process listens: 10.0.0.1"
-    assert [message] == [cause for cause in diagnosis.known_causes(shop(target=8001)) if "listens" in cause]
+    assert [message] == [cause for cause in texts(diagnosis.known_causes(shop(target=8001))) if "listens" in cause]
 
 
 def test_an_unready_pod_is_reported_with_its_probe_failure() -> None:
@@ -222,7 +222,7 @@ def test_an_unready_pod_is_reported_with_its_probe_failure() -> None:
         {"message": "Readiness probe failed: connection refused", "lastTimestamp": "2026-01-01T00:00:01Z"},
         {"message": "Liveness probe failed: connection refused", "lastTimestamp": "2026-01-01T00:00:11Z"},
     ]
-    assert [cause for cause in diagnosis.known_causes(system) if "nginx-1" in cause] == [f"nginx-1: {message}"]
+    assert [cause for cause in texts(diagnosis.known_causes(system)) if "nginx-1" in cause] == [f"nginx-1: {message}"]
 
 
 def test_a_missing_metrics_api_is_named_too() -> None:
@@ -295,7 +295,7 @@ def test_an_ingress_that_leads_nowhere_is_a_cause(name: str, port: dict[str, obj
     system.cluster.lists["services"] = [
         {"metadata": {"name": "front"}, "spec": {"ports": [{"name": "http", "port": 80}]}}
     ]
-    assert [cause for cause in diagnosis.known_causes(system) if "Ingress" in cause] == ([told] if told else [])
+    assert [cause for cause in texts(diagnosis.known_causes(system)) if "Ingress" in cause] == ([told] if told else [])
 
 
 def test_a_metrics_api_that_was_never_installed_is_no_cause_of_other_trouble() -> None:

@@ -29,7 +29,7 @@ from holdfast.scenario.world import World
 from holdfast.stores.redis.kind import RedisStore
 from support.tests.checks.web.test_any_website import SPACE, VICTIMS, Home, watch, world_of
 from support.tests.controls.control import fake
-from support.tests.explained import raises_explained
+from support.tests.explained import raises_explained, texts
 from support.tests.fakes.faults_fakes import ready_pod
 from support.tests.fakes.jobs_fake import BUDGET, FakeJobCluster
 from support.tests.profiles.test_settings import written
@@ -294,7 +294,7 @@ def test_a_pod_that_would_stay_in_its_service_cannot_stand_for_a_lost_node(
 def test_the_busiest_zone_is_lost_and_single_zone_workloads_are_blamed(scenario: Any, cloud: Cloud) -> None:
     cloud.move("one", "notes-1")
     watch(world := scenario())
-    assert failure_domains.lose_zone(world, 60).causes == ["every pod was in the lost zone a: server"]
+    assert texts(failure_domains.lose_zone(world, 60).causes) == ["every pod was in the lost zone a: server"]
     assert sorted(cloud.plans()) == ["front-0", "notes-0", "notes-1"]
 
 
@@ -366,7 +366,7 @@ def test_a_drain_names_the_budget_that_lets_all_pods_go(
     cloud.move("two", "notes-1")
     found = budgets.find_drain_risks(system, "server", "two")
     assert (
-        [finding.rule.code for finding in found if "spare" in finding]
+        [finding.rule.code for finding in found if "spare" in finding.text]
         == codes
         == [finding.rule.code for finding in found]
     )
@@ -383,7 +383,7 @@ def test_the_step_of_a_drain_returns_when_the_node_is_empty_or_held_up(
     watch(world := drainable(scenario))
     world.traffic.lower_rate, world.traffic.run.to_suite_time = lambda: None, lambda _: drain.SYSTEM_CLOCK.now() - 1
     try:
-        assert maintenance.drain_website_node(world).causes == [
+        assert texts(maintenance.drain_website_node(world).causes) == [
             "no PodDisruptionBudget selects the server, and all 2 pods of the server were on two"
         ]
     finally:

@@ -16,6 +16,7 @@ from holdfast.kube import Json, NotFound
 from holdfast.profiles.workload import WorkloadSection
 from holdfast.scenario.platform.workloads import WorkloadReader
 from support.tests.controls.control import fake
+from support.tests.explained import texts
 from support.tests.fakes.faults_fakes import FakeCluster, ready_pod
 
 NOON = datetime(2026, 1, 1, 12, tzinfo=UTC)
@@ -146,7 +147,7 @@ def seen_at_noon(restarted: int, lasted: float, since: float, sidecar: str = "si
 @pytest.mark.parametrize("since", [0, 7, 14.9])
 def test_a_crash_looping_pod_is_not_ready_between_crashes(since: float) -> None:
     expected = ["db-0 keeps restarting: sidecar (Error, exit code 1)"]
-    assert seen_at_noon(restarted=5, lasted=15, since=since) == expected
+    assert texts(seen_at_noon(restarted=5, lasted=15, since=since)) == expected
 
 
 @pytest.mark.parametrize(

@@ -17,6 +17,7 @@ from holdfast.scenario.platform.workloads import Pod, WorkloadReader, WorkloadSt
 from holdfast.stores.postgres.settings import failover_settings
 from holdfast.stores.postgres.view import ClusterView, PostgresMember, agrees_on_one_leader
 from holdfast.stores.redis.view import CacheView, RedisServerState, SentinelView, agrees_on_one_master
+from support.tests.explained import texts
 from support.tests.fakes.shop_profile import SHOP
 
 POD = Pod("db-0", "u0", "10.0.0.1", "n1", True, "r1", {"spilo-role": "master"}, 0, False, "")
@@ -123,7 +124,7 @@ def replica_set(number: int, template: str) -> Json:
 
 def test_replicas_are_compared_with_the_profile_and_not_the_spec() -> None:
     state = parts({"deployments": [deployment("celery-beat", 0)]}).state("scheduler")
-    assert state.complaints() == ["scheduler celery-beat has 0 of 1 replicas"]
+    assert texts(state.complaints()) == ["scheduler celery-beat has 0 of 1 replicas"]
 
 
 def test_the_newest_revision_counts_and_finished_pods_do_not() -> None:
@@ -142,7 +143,7 @@ def test_the_autoscaler_decides_within_the_promised_bounds() -> None:
 
 
 def test_an_entry_without_a_workload_is_missing() -> None:
-    assert parts({}).state("scheduler").complaints() == ["scheduler celery-beat is missing"]
+    assert texts(parts({}).state("scheduler").complaints()) == ["scheduler celery-beat is missing"]
 
 
 ARRIVAL = ServiceEndpoint("redis", 6379, "a", 6379)

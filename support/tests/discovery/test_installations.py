@@ -110,7 +110,7 @@ def test_repmgr_behind_pgpool(tried: Try) -> None:
     (database,) = found.profile.postgres.values()
     assert (database.service, database.account.secret) == ("store-pgpool", "store/password")
     assert database.manager == "failover_by"
-    assert [risk.partition(":")[0].partition(" (")[0] for risk in found.risks] == [
+    assert [risk.text.partition(":")[0].partition(" (")[0] for risk in found.risks] == [
         "replicas are asynchronous",
         "there is only one Pgpool",
     ]

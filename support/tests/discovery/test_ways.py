@@ -150,7 +150,7 @@ def test_an_endpoint_missing_from_the_profile_is_reported_but_not_added(tmp_path
         for finding in findings
         if finding.rule.code == "way-not-measured"
     )
-    assert ("through the Service rfrm-rf" in told, checked.exit_code) == (True, ExitCode.OK)
+    assert ("through the Service rfrm-rf" in told.text, checked.exit_code) == (True, ExitCode.OK)
 
 
 @pytest.mark.parametrize(

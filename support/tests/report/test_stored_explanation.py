@@ -7,7 +7,7 @@ import pytest
 from behave.parser import parse_feature
 
 from holdfast.base.errors import Broken, Unknown, explanation_of
-from holdfast.base.explanation import SEEN, WHY, Detail, Explanation, RunStop
+from holdfast.base.explanation import SEEN, WHY, CitedFinding, Detail, Explanation, RunStop
 from holdfast.base.plain_text import parse_message
 from holdfast.report.console import redact_error
 from holdfast.report.first_page import render
@@ -15,7 +15,6 @@ from holdfast.report.issues import _reasons, issues_with_status
 from holdfast.report.model import read_run
 from holdfast.report.outcome import FAILED, AllureOutcome
 from holdfast.report.stored_explanation import (
-    StoredFinding,
     explanation_in,
     explanation_in_details,
     from_json,
@@ -35,7 +34,7 @@ from support.tests.runner.test_parallel import PARALLEL, behave
 EVERY_FIELD = replace(
     FULL,
     blames_settings=True,
-    findings=[StoredFinding("a", "one replica")],
+    findings=[CitedFinding("one replica", "a")],
     stop=RunStop("Halted.", faults_ended=False),
 )
 SECRET = "open-sesame"
@@ -128,7 +127,7 @@ def test_every_field_crosses_from_a_worker():
     "explanation",
     [
         map_texts(EVERY_FIELD, lambda text: f"{text} redis://app:{SECRET}@cache"),
-        Explanation("Denied.", findings=[StoredFinding("a", f"password={SECRET}")]),
+        Explanation("Denied.", findings=[CitedFinding(f"password={SECRET}", "a")]),
         Explanation("Denied.", details=[Detail("Password", SECRET)]),
         Explanation("Denied.", observations=["Cookie: a=1", f"b={SECRET}"]),
         parse_message(f"Denied.\n-----BEGIN PRIVATE KEY-----\n{SECRET}\n-----END PRIVATE KEY-----"),

@@ -173,8 +173,8 @@ def test_the_running_pod_shows_which_files_were_written(monkeypatch):
     assert not refusal(api)
     assert "/data/library.db" in refusal(api, lacks={"exec": "Forbidden by policy."})
     lines.insert(0, "changed /app/db.sqlite3")
-    assert "/app/db.sqlite3" in findings(api)["database-in-container"]
-    assert findings(api)["database-in-container"] in refusal(api)
+    assert "/app/db.sqlite3" in findings(api)["database-in-container"].text
+    assert findings(api)["database-in-container"].text in refusal(api)
 
 
 def test_a_second_containers_volume_is_searched_even_if_the_long_search_times_out(monkeypatch):

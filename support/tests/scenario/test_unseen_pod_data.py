@@ -98,7 +98,7 @@ def test_a_folder_under_var_lib_must_be_searched(monkeypatch):
 def test_a_data_folder_that_is_seen_to_be_empty_is_only_a_warning(monkeypatch):
     api = running(monkeypatch, "empty /app/uploads")
     assert not refusal(api)
-    assert "/app/uploads is an emptyDir" in findings(api)["ephemeral-volume"]
+    assert "/app/uploads is an emptyDir" in findings(api)["ephemeral-volume"].text
 
 
 @pytest.mark.parametrize(("image", "is_refused"), [("books-php:1", True), ("elastic/filebeat:8", False)])

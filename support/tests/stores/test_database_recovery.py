@@ -206,10 +206,10 @@ def test_the_lease_is_blamed_only_if_recovery_depends_on_it() -> None:
     story.recovery_budget, story.causes = budgets.lost_replica(float("inf"), 2), ["a silent replica is never dropped"]
     assert story.downtime_causes(10) == ["a silent replica is never dropped"]
     story.recovery_budget, story.causes = budgets.lost_replica(30, 2), []
-    assert "wal_sender_timeout 30 s" in story.downtime_causes(10)[0]
+    assert "wal_sender_timeout 30 s" in str(story.downtime_causes(10)[0])
     story.causes = ["a silent replica is never dropped"]
     story.recovery_budget = settings.takeover()
-    assert "lease of 20 s" in story.downtime_causes(5)[1]
+    assert "lease of 20 s" in str(story.downtime_causes(5)[1])
     assert [(finding.rule.code, finding.about) for finding in world.blamed_findings] == [("slow-failover", "orders")]
 
 

@@ -27,7 +27,7 @@ PLACES = [ContainerRef("shop", "db-0", "db")]
 def test_every_nearly_full_volume_that_reports_its_size_is_found(lines: str, full: list[str]) -> None:
     df_result = ExecResult(f"Filesystem 1024-blocks Used Available Capacity Mounted on\n{lines}\n", "", 0)
     problems = find_full_volumes(fake(exec=lambda *_, **__: df_result), PLACES, ["/data", "/data/pg_wal"], 2**24)
-    assert [problem.partition(" free in ")[2].partition(",")[0] for problem in problems] == full
+    assert [problem.text.partition(" free in ")[2].partition(",")[0] for problem in problems] == full
 
 
 @pytest.mark.process

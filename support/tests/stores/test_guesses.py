@@ -69,7 +69,7 @@ def test_live_rabbitmq_nodes_confirm_or_refute_guesses() -> None:
     changing_name = as_guess(CHANGING_NAME.found("named after its pod"))
     assert verify_guess(changing_name, {"rabbit@localhost": "mq-5d9-x7"}, {}) == []
     (confirmed,) = verify_guess(changing_name, {"rabbit@mq-5d9-x7": "mq-5d9-x7"}, {})
-    assert (confirmed, confirmed.rule, is_guess(confirmed)) == ("named after its pod", CHANGING_NAME, False)
+    assert (confirmed.text, confirmed.rule, is_guess(confirmed)) == ("named after its pod", CHANGING_NAME, False)
     not_joined = as_guess(NO_CLUSTER.found("not joined"))
     assert verify_guess(not_joined, {}, {"mq-0": ["a", "b"]}) == []
-    assert verify_guess(not_joined, {}, {"mq-0": ["a"]}) == ["not joined"]
+    assert [finding.text for finding in verify_guess(not_joined, {}, {"mq-0": ["a"]})] == ["not joined"]

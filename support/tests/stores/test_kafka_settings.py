@@ -228,7 +228,7 @@ def test_node_pools_are_brokers_or_controllers(tmp_path):
     system = build_world(cluster, None, written(tmp_path, yaml.safe_dump(profile))).installation
     assert [pod.name for pod in system.store("queue").pods()] == ["shop-a-0", "shop-a-1", "shop-b-0", "shop-b-1"]
     (complaint,) = (text for state in system.parts.states() for text in state.complaints())
-    assert complaint.endswith("shop-controller has 2 of 3 replicas")
+    assert str(complaint).endswith("shop-controller has 2 of 3 replicas")
 
     kafka = system.store("queue")
     kafka.data_folders = lambda _: ["/data"]

@@ -91,7 +91,7 @@ def test_findings_depend_on_the_write_concern_and_the_members(members, concern, 
 def test_the_profile_write_concern_overrides_the_server_default():
     config = {"members": [DATA] * 3}
     (finding,) = rules.detect_write_loss(Durability(config, {"defaultWriteConcern": MAJORITY}, {"w": 1}))
-    assert "{w: 1} (from the profile)" in finding
+    assert "{w: 1} (from the profile)" in finding.text
     assert not list(rules.detect_write_loss(Durability(config, {"defaultWriteConcern": {"w": 1}}, MAJORITY)))
 
 
@@ -122,7 +122,7 @@ def test_a_server_that_is_too_old_is_rejected_and_not_reported_as_down():
 def test_a_majority_without_its_journal_is_a_risk_unless_the_application_asks_for_that():
     config = {"members": [DATA] * 3, "writeConcernMajorityJournalDefault": False}
     (finding,) = rules.detect_write_loss(Durability(config, {}, MAJORITY))
-    assert "writeConcernMajorityJournalDefault" in finding
+    assert "writeConcernMajorityJournalDefault" in finding.text
     assert not list(rules.detect_write_loss(Durability(config, {}, {**MAJORITY, "j": True})))
 
 
@@ -184,4 +184,4 @@ def test_chained_replication_is_reported():
     (finding,) = MongoView(
         [member("a", leads=True), member("b"), member("c", source="b")], {}
     ).chained_replication_findings()
-    assert finding.startswith("c syncs from the secondary b")
+    assert finding.text.startswith("c syncs from the secondary b")

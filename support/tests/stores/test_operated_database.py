@@ -130,7 +130,7 @@ def test_a_hung_primary_is_detected_later_than_one_that_exited(world: World) -> 
     database = world.the(PostgresStore)
     settings = database.manager.timing(database.settings(), ClientTimeouts())
     assert settings.restart().seconds < 30 < settings.takeover().seconds  # seconds that are promised
-    assert "failed readiness probes 35 s" in settings.blame(30)[0]
+    assert "failed readiness probes 35 s" in str(settings.blame(30)[0])
 
 
 @pytest.mark.parametrize("note", [{"cnpg.io/reconciliationLoop": "disabled"}, {"cnpg.io/fencedInstances": '["*"]'}])
@@ -144,5 +144,7 @@ def test_a_paused_operator_is_reported(world: World, note: dict[str, str]) -> No
 
 
 def test_a_long_retry_interval_explains_a_slow_switchover() -> None:
-    assert "the largest part is wal_retrieve_retry_interval 5 s" in budgets.planned_switchover(5).describe_excess(5)
+    assert "the largest part is wal_retrieve_retry_interval 5 s" in str(
+        budgets.planned_switchover(5).describe_excess(5)
+    )
     assert budgets.planned_switchover(0.5).describe_excess(5) == ""

@@ -120,7 +120,7 @@ def test_a_missing_effective_policy_is_derived_from_the_policy_lists(api, make_s
     api["policies"] = [policy("^ord", 1, {"max-length": 9}), policy(".*", 0, {"overflow": "reject-publish"})]
     api["policies"] += [policy("^mails", 5, {}), policy(".*", 5, {}, "exchanges"), policy(".*", 5, {"ha-mode": "all"})]
     api["operator-policies"] = [policy(".*", 0, {"max-length": 7})]
-    assert make_store().risks(Deadline(1)) == ["orders drops its oldest messages beyond max-length 7"]
+    assert [*map(str, make_store().risks(Deadline(1)))] == ["orders drops its oldest messages beyond max-length 7"]
 
 
 def test_an_auto_delete_queue_in_the_profile_is_a_finding(api, make_store):
@@ -142,7 +142,7 @@ def test_a_critical_node_with_a_pre_stop_hook_is_not_evicted(api, make_store, ch
 
 def test_feature_flags_that_only_an_administrator_sees_mean_no_khepri(api, make_store):
     api["feature-flags"] = 401
-    assert make_store().split_risks() == ["cluster_partition_handling cannot be read in mq-0"]
+    assert [*map(str, make_store().split_risks())] == ["cluster_partition_handling cannot be read in mq-0"]
 
 
 def test_without_statistics_an_alarm_in_effect_stops_the_senders(api, make_store):
@@ -176,7 +176,7 @@ def test_without_statistics_the_data_folder_comes_from_mounts_or_variables(api, 
     assert store.risks(Deadline(1)) == []
     for server in servers:
         server["env"] = [{"name": "RABBITMQ_MNESIA_BASE", "value": "/elsewhere"}]
-    assert "not on a persistent volume" in store.risks(Deadline(1))[0]
+    assert "not on a persistent volume" in store.risks(Deadline(1))[0].text
 
 
 def test_an_api_with_a_path_prefix_needs_management_path(api, make_store):
@@ -189,7 +189,7 @@ def test_an_api_with_a_path_prefix_needs_management_path(api, make_store):
 def test_a_single_server_is_safe_only_once_its_messages_are_known_to_be_persistent(api, make_store):
     api["%2F"], api["nodes"] = [queue("classic")], api["nodes"][:1]
     assert make_store(1, persistent=True).risks(Deadline(1)) == []
-    assert "not written to disk" in make_store(1, persistent=False).risks(Deadline(1))[0]
+    assert "not written to disk" in make_store(1, persistent=False).risks(Deadline(1))[0].text
     with raises_explained(Unknown, remedy="`persistent: true` or `false`"):
         make_store(1).risks(Deadline(1))
 

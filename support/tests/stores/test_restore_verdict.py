@@ -233,7 +233,7 @@ def test_a_failed_backup_is_distinguished_from_a_cluster_problem(
 
 def test_a_cause_quotes_nothing_of_the_log() -> None:
     (cause,) = rules.causes_in("DETAIL: Key (card)=(4111)\nFATAL:  could not locate required checkpoint record")
-    assert (cause.rule, "4111" in cause) == (rules.WAL_GAP, False)
+    assert (cause.rule, "4111" in cause.text) == (rules.WAL_GAP, False)
 
 
 @pytest.mark.parametrize(("suffix", "pinned"), [("", True), (".00000028.backup", True), (".partial", False)])
@@ -252,7 +252,7 @@ def test_the_lag_of_the_archive_counts_beside_its_cycle(absent_s: int, worst: in
     drill = Drill(MagicMock(), MagicMock(), MagicMock(rpo_s=90), MagicMock(), cycle, 50)
     drill._add_archive_lag(writing.archive_lag(samples, 50, start + timedelta(seconds=absent_s)))
     assert drill.cycle.seconds == worst
-    assert ("to reach the archive" in drill.cycle.setting) is (worst > 60)
+    assert ("to reach the archive" in drill.cycle.setting.text) is (worst > 60)
 
 
 def test_a_misspelt_cronjob_is_a_mistake_of_the_profile() -> None:

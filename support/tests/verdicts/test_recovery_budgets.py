@@ -39,4 +39,4 @@ def test_a_budget_prints_its_formula() -> None:
 
 def test_settings_that_exceed_the_promise_are_named() -> None:
     assert budgets.takeover(20, 2).describe_excess(30) == ""
-    assert "largest part is ttl 80 s" in budgets.takeover(80, 2).describe_excess(30)
+    assert "largest part is ttl 80 s" in str(budgets.takeover(80, 2).describe_excess(30))

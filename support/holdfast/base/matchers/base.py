@@ -14,25 +14,14 @@ from hamcrest.core.string_description import StringDescription
 from holdfast.base.english import format_value
 from holdfast.base.explanation import (
     PROMISED,
+    Complaint,
     Detail,
     Explanation,
-    complaint_text,
     findings_among,
     starts_with_slow_settings,
 )
 
 T = TypeVar("T")
-
-
-class Final(str):
-    """A complaint that waiting cannot fix, such as a wrong setting. It makes `eventually` fail immediately."""
-
-    __slots__ = ()
-
-    @property
-    def text(self) -> str:
-        """The complaint as a plain string."""
-        return str(self)
 
 
 class PlainDescription(StringDescription):
@@ -48,11 +37,16 @@ class PlainDescription(StringDescription):
 class ComplaintMatcher(BaseMatcher[T], Generic[T]):
     """The Hamcrest matcher that `without_complaints` returns. It accepts a value if `complaints(value)` is empty."""
 
-    def __init__(self, promise: str, complaints: Callable[[T], Sequence[str]]) -> None:
-        self._promise, self.complaints = promise, complaints
+    def __init__(self, promise: str, complaints: Callable[[T], Sequence[Complaint]]) -> None:
+        self._promise = promise
+        self.check = complaints  # its findings and `Final` complaints keep their class
+
+    def complaints(self, item: T) -> list[str]:
+        """Return the text of each complaint about a value."""
+        return [str(complaint) for complaint in self.check(item)]
 
     def _matches(self, item: T) -> bool:
-        return not self.complaints(item)
+        return not self.check(item)
 
     def describe_to(self, description: Description) -> None:
         """Append the promise, which says what this matcher expects."""
@@ -63,7 +57,7 @@ class ComplaintMatcher(BaseMatcher[T], Generic[T]):
         mismatch_description.append_text("; ".join(_count_duplicates(self.complaints(item))))
 
 
-def without_complaints(promise: str, complaints: Callable[[T], Sequence[str]]) -> ComplaintMatcher[T]:
+def without_complaints(promise: str, complaints: Callable[[T], Sequence[Complaint]]) -> ComplaintMatcher[T]:
     """Return a matcher that accepts a value if `complaints(value)` returns no messages.
 
     `promise` describes the expected state, and is shown when the value does not match.
@@ -89,7 +83,7 @@ def explain_mismatch(headline: str, matcher: Matcher[T], value: T) -> Explanatio
     """Explain why a matcher does not accept a value, with one observation for each complaint."""
     describes_complaints = type(matcher).describe_mismatch is ComplaintMatcher.describe_mismatch
     if isinstance(matcher, ComplaintMatcher) and describes_complaints:
-        complaints = list(matcher.complaints(value))
+        complaints = list(matcher.check(value))
     else:
         complaints = [mismatch(matcher, value)]
     return Explanation(
@@ -101,7 +95,7 @@ def explain_mismatch(headline: str, matcher: Matcher[T], value: T) -> Explanatio
     )
 
 
-def _count_duplicates(complaints: Sequence[str]) -> list[str]:
+def _count_duplicates(complaints: Sequence[Complaint]) -> list[str]:
     """Return the text of each complaint once, with a count if it is repeated."""
-    counts = Counter(complaint_text(complaint) for complaint in complaints)
+    counts = Counter(str(complaint) for complaint in complaints)
     return [text if count == 1 else f"{text} ({count} times)" for text, count in counts.items()]

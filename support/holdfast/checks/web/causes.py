@@ -7,7 +7,7 @@ from collections.abc import Collection, Sequence
 from datetime import datetime
 
 from holdfast.base.english import the
-from holdfast.base.explanation import complaint_text
+from holdfast.base.explanation import Complaint
 from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.checks.workloads.replacement import Deletion
 from holdfast.checks.workloads.rollout import read_rollout, released_workloads
@@ -30,7 +30,7 @@ _UNREADY = "publishNotReadyAddresses"
 _BEFORE_KILLING_S, _AFTER_KILLING_S = 1.0, 5.0
 
 
-def causes_of_errors(world: World, errors: Collection[str], failed_at: Sequence[float] = ()) -> list[str]:
+def causes_of_errors(world: World, errors: Collection[str], failed_at: Sequence[float] = ()) -> list[Complaint]:
     """Return the likely causes of these request errors. Most are only detected in a rollout or a website's scenario.
 
     `failed_at` holds the end time of each failed request, on holdfast's clock.
@@ -39,16 +39,16 @@ def causes_of_errors(world: World, errors: Collection[str], failed_at: Sequence[
     known = incident.causes if incident and errors else ()  # what was checked before the fault, as for a drain
     causes = list(known)
     for cause in _inspect_for_causes(world, errors, failed_at):
-        if not any(complaint_text(cause) in complaint_text(earlier) for earlier in known):
+        if not any(str(cause) in str(earlier) for earlier in known):
             causes.append(cause)
     return record_causes(world, causes)
 
 
-def _inspect_for_causes(world: World, errors: Collection[str], failed_at: Sequence[float]) -> list[str]:
+def _inspect_for_causes(world: World, errors: Collection[str], failed_at: Sequence[float]) -> list[Complaint]:
     """Inspect the rollout strategy, the Services and the pods, and return what would explain these errors."""
     system = world.installation
     if errors:
-        rollout_gaps: list[str] = []
+        rollout_gaps: list[Complaint] = []
         for workload in released_workloads(world):
             rollout_gaps.extend(
                 rules.ROLLOUT_GAP.found(text).of(workload) for text in read_rollout(system, workload).strategy_problems
@@ -57,7 +57,7 @@ def _inspect_for_causes(world: World, errors: Collection[str], failed_at: Sequen
             return rollout_gaps
     if not any(map(_BACKEND_GONE.search, errors)):
         return []
-    causes: list[str] = []
+    causes: list[Complaint] = []
     if workloads := _suspected_workloads(world):
         causes = _pod_level_causes(system, workloads, failed_at if _was_graceful_shutdown(world) else ())
     services = _services_with_unready_endpoints(system)
@@ -83,11 +83,11 @@ def _was_graceful_shutdown(world: World) -> bool:
     return deletion is None or deletion.graceful
 
 
-def _pod_level_causes(system: Installation, workloads: Sequence[str], failed_at: Sequence[float]) -> list[str]:
+def _pod_level_causes(system: Installation, workloads: Sequence[str], failed_at: Sequence[float]) -> list[Complaint]:
     """Return the causes in the website's pods: a single replica, no readiness probe, or an abrupt shutdown."""
     if singles := [name for name in workloads if system.parts.state(name).desired == 1]:
         return [rules.SINGLE_REPLICA.found(f"there is only one replica of {the(name)}").of(name) for name in singles]
-    causes: list[str] = []
+    causes: list[Complaint] = []
     for name in workloads:
         if _lacks_readiness_probe(system, name):
             causes.append(rules.NO_READINESS_PROBE.found(f"{the(name)} has no readiness probe").of(name))
@@ -98,7 +98,7 @@ def _pod_level_causes(system: Installation, workloads: Sequence[str], failed_at:
 
 def _correlate_with_terminations(
     system: Installation, workloads: Sequence[str], failed_at: Sequence[float]
-) -> list[str]:
+) -> list[Complaint]:
     """Return a cause for each workload whose pod terminations coincide with more than half of the failed requests."""
     try:
         events = {
@@ -108,7 +108,7 @@ def _correlate_with_terminations(
     except ApiError:
         return []
     clock_offset = precise_timestamp(system.cluster.now()) - SYSTEM_CLOCK.now()
-    causes = []
+    causes: list[Complaint] = []
     for workload in workloads:
         stop_times = []
         namespace = system.profile.namespace_of(workload)
@@ -140,7 +140,7 @@ def _workload_of_pod(system: Installation, namespace: str, pod: str) -> str:
     return matches[max(matches, key=len)] if matches else ""
 
 
-def _early_exit_findings(system: Installation, workload: str) -> list[str]:
+def _early_exit_findings(system: Installation, workload: str) -> list[Complaint]:
     """Return a finding if the workload's pods can exit before every proxy has dropped their endpoints."""
     pod, name = _pod_spec(system, workload), system.profile.entry(workload).container
     named = [container for container in pod["containers"] if container["name"] == name]

@@ -6,7 +6,7 @@ from dataclasses import dataclass, field, replace
 from math import inf
 
 from holdfast.base.errors import Broken, Unknown, explanation_of
-from holdfast.base.explanation import Detail, Explanation, look_at
+from holdfast.base.explanation import Complaint, Detail, Explanation, look_at
 from holdfast.base.matchers import ComplaintMatcher, Final, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, excluded_from_timeouts
 from holdfast.checks.workloads import fault_window
@@ -163,10 +163,10 @@ def assert_every_write_once(world: World) -> None:
     reader = _Reader(incident, within)
     all_there = has_every_write_once(traffic.specification.min_writes)
 
-    def complaints(ledger: LedgerVerdict) -> list[str]:
+    def complaints(ledger: LedgerVerdict) -> list[Complaint]:
         if reader.stalled:
             return [Final(complaint) for complaint in all_there.complaints(_drop_unproven_losses(traffic, ledger))]
-        return list(all_there.complaints(ledger))
+        return list(all_there.check(ledger))
 
     matcher: ComplaintMatcher[LedgerVerdict] = without_complaints(_PROMISED, complaints)
     reason = "Something that was confirmed to a customer is missing, or there twice"

@@ -13,7 +13,7 @@ from statistics import median
 
 from holdfast.base.english import the
 from holdfast.base.errors import Broken, Unknown
-from holdfast.base.explanation import Explanation
+from holdfast.base.explanation import Complaint, Explanation
 from holdfast.checks.web.visitors import PAGE_PROBE
 from holdfast.checks.workloads.pressure import StarvedPod
 from holdfast.findings import rules
@@ -138,7 +138,7 @@ def _usual_latency(incident: Incident, probe: str) -> float:
     return median(latencies)
 
 
-def _likely_cause(starved: StarvedPod) -> str:
+def _likely_cause(starved: StarvedPod) -> Complaint:
     if starved.receiver_count == 1:
         return rules.SINGLE_REPLICA.found(f"there is only one replica of {the(starved.workload)}").of(starved.workload)
     return (

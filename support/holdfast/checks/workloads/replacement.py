@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 from holdfast.base.english import the
 from holdfast.base.errors import Unknown
-from holdfast.base.explanation import Explanation
+from holdfast.base.explanation import Complaint, Explanation
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
 from holdfast.checks.budgets import budgets_selecting
@@ -156,7 +156,7 @@ def assert_all_replicas(world: World, workload_name: str) -> None:
     """Raise Broken unless the workload has all its replicas, and the deleted pod is gone."""
     deletion, system = world.things.get(Deletion), world.installation
 
-    def complaints(state: WorkloadState) -> list[str]:
+    def complaints(state: WorkloadState) -> list[Complaint]:
         problems = list(state.complaints())
         if any(pod.uid == deletion.pod.uid for pod in state.pods):
             problems.append(f"the deleted {deletion.pod.name} still exists")
@@ -172,12 +172,12 @@ def assert_all_replicas(world: World, workload_name: str) -> None:
 def await_all_replicas(world: World, workload_name: str, within: float = _REPLACEMENT_TIMEOUT_S) -> None:
     """Wait until all replicas of the workload are ready. Raise Broken after `within` seconds."""
 
-    def complaints(state: WorkloadState) -> list[str]:
+    def complaints(state: WorkloadState) -> list[Complaint]:
         problems = state.complaints()
         scaled_to_one = problems and state.desired == 1 < state.wanted
         if scaled_to_one:
             return [f"there is only one replica of {the(workload_name)}: spec.replicas is 1", *problems]
-        return problems
+        return list(problems)
 
     matcher: ComplaintMatcher[WorkloadState] = without_complaints("all replicas ready", complaints)
     reason = f"{workload_name} does not have all its replicas again"
@@ -282,7 +282,7 @@ def _evict_two(world: World, workload: Workload, *, alongside: bool) -> Eviction
 def _await_recovery(world: World, workload_name: str) -> None:
     """Wait until the workload has all its replicas and every store replicates again, before the next eviction."""
     await_all_replicas(world, workload_name)
-    settled: ComplaintMatcher[list[str]] = without_complaints(
+    settled: ComplaintMatcher[Sequence[Complaint]] = without_complaints(
         "every replica replicating again", lambda problems: problems
     )
     for component in world.components:

@@ -10,7 +10,7 @@ from functools import cache, partial
 from typing import Any, TypeVar
 
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.base.explanation import complaint_text
+from holdfast.base.explanation import Complaint
 from holdfast.base.feature_files import features_that_may_run
 from holdfast.base.limits import extend_timeout
 from holdfast.clusters import lab
@@ -274,18 +274,18 @@ def _titled_list(title: str, lines: Sequence[str]) -> Iterator[str]:
         yield from (f"  {line}" for line in lines)
 
 
-def _difference_messages(description: str, problems: Sequence[str] | ApiError) -> list[str]:
+def _difference_messages(description: str, problems: Sequence[Complaint] | ApiError) -> list[str]:
     """Return one message for each problem, or a message that the described object could not be checked."""
     if isinstance(problems, ApiError):
         return [f"{description} could not be checked ({problems.reason})"]
-    return [complaint_text(problem) for problem in problems]
+    return [str(problem) for problem in problems]
 
 
-def _workload_problems(state: WorkloadState | ApiError, *, asleep: bool) -> Sequence[str] | ApiError:
+def _workload_problems(state: WorkloadState | ApiError, *, asleep: bool) -> Sequence[Complaint] | ApiError:
     """Return what is wrong with a workload. If holdfast has scaled it to zero (`asleep`), it only has to exist."""
     if isinstance(state, ApiError):
         return state
-    return [] if asleep and state.exists else state.complaints()
+    return [] if asleep and state.exists else [str(problem) for problem in state.complaints()]
 
 
 def _reference_checks(

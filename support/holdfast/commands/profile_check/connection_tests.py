@@ -9,7 +9,7 @@ from functools import partial
 from itertools import takewhile
 
 from holdfast.base.errors import AccessDenied, Refusal, Unknown, explanation_of
-from holdfast.base.explanation import complaint_text
+from holdfast.base.explanation import Complaint
 from holdfast.base.limits import Limits, extend_timeout
 from holdfast.base.settings import settings_from
 from holdfast.base.waiting import Deadline
@@ -152,7 +152,7 @@ def _with_stores_and_websites(
     finished = {name: result for name, result in results.items() if result is not None}
     problems = []
     for name, (entry_problems, _) in finished.items():
-        for text in map(complaint_text, entry_problems):
+        for text in map(str, entry_problems):
             if text not in checked.differences:
                 problems.append(f"{name}: {text}")
     lines = [f"  {name}: {summary}" for name, (texts, summary) in finished.items() if not texts]
@@ -188,7 +188,9 @@ class _CheckedEntry(GenericSystem):
         return installation_for(World(self._suite, "check", "")).reader_account
 
 
-def _test_entry(suite: Suite, deadline: Deadline, facts: _StoreFacts, name: str) -> tuple[Sequence[str], str] | None:
+def _test_entry(
+    suite: Suite, deadline: Deadline, facts: _StoreFacts, name: str
+) -> tuple[Sequence[Complaint], str] | None:
     """Connect to the store or website `name`, and return its problems and a summary, or None after the deadline.
 
     The summary is empty if there are problems. A store's primary and findings are recorded in `facts`.

@@ -10,6 +10,7 @@ from typing import ClassVar, NoReturn
 
 from holdfast.base.errors import AccessDenied, Skipped, Unknown
 from holdfast.base.expect import expect
+from holdfast.base.explanation import Complaint
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
 from holdfast.failover.access import access_denied
@@ -282,7 +283,7 @@ class OutsideStore(LedStore, ReadsPlaces, RemovesTestData):
         """Return no risks, because deleting pods cannot erase an external store's data."""
         return ()
 
-    def space_shortages(self) -> Sequence[str]:
+    def space_shortages(self) -> Sequence[Complaint]:
         """Return no shortages, because an external store has no volumes to inspect."""
         return ()
 

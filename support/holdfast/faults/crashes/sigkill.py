@@ -128,7 +128,7 @@ class ProcessesKilled(ExecFault):
 
     @property
     def target(self) -> str:
-        return f"{' and '.join(self.processes)} in {self.place}"
+        return f"{' and '.join(map(str, self.processes))} in {self.place}"
 
     def precheck(self, cluster: Cluster) -> str:
         """Raise Refusal unless the pod is Ready. Return the container's id and restart count as text."""

@@ -7,7 +7,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 
 from holdfast.base.english import the
-from holdfast.base.explanation import complaint_text
+from holdfast.base.explanation import Complaint
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Deadline
 from holdfast.kube.workloads import failed_probes, last_timestamp
@@ -23,10 +23,10 @@ _NO_RESPONSE = re.compile(r"deadline exceeded|timed? ?out|connection re(fused|se
 class SystemHealth:
     """The problems of all components at one moment."""
 
-    problems: Sequence[str]
+    problems: Sequence[Complaint]
 
     def __str__(self) -> str:
-        return "; ".join(map(complaint_text, self.problems)) or "all components are healthy"
+        return "; ".join(map(str, self.problems)) or "all components are healthy"
 
 
 def read_system_health(
@@ -36,7 +36,7 @@ def read_system_health(
 
     `before` has the replica counts of autoscaled workloads before the fault. A higher count now is a problem too.
     """
-    problems: list[str] = []
+    problems: list[Complaint] = []
     for component in system.components:
         problems.extend(component.problems(deadline))
     if before:

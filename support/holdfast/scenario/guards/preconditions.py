@@ -7,7 +7,7 @@ from contextlib import suppress
 from datetime import datetime, timedelta
 
 from holdfast.base.errors import Broken, ExitCode, Refusal, unsafe_target
-from holdfast.base.explanation import Advice, Explanation, complaint_text, findings_among
+from holdfast.base.explanation import Advice, Complaint, Explanation, findings_among
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Deadline
 from holdfast.faults.base import FaultRunner
@@ -142,7 +142,7 @@ def require_settled_components(world: World) -> None:
     become stable, raise Broken.
     """
     timeout = world.suite.limits.at_rest
-    settled: ComplaintMatcher[list[str]] = without_complaints("a stable state before the first fault", list)
+    settled: ComplaintMatcher[Sequence[Complaint]] = without_complaints("a stable state before the first fault", list)
     for component in world.components:
         reason = f'"{component.name}" is not stable, even before any fault'
         try:
@@ -153,9 +153,9 @@ def require_settled_components(world: World) -> None:
             raise _unhealthy_system_error(reason, component.unsettled(Deadline(timeout))) from error
 
 
-def _unhealthy_system_error(reason: str, problems: Sequence[str], to_fix: Sequence[Finding] = ()) -> Refusal:
+def _unhealthy_system_error(reason: str, problems: Sequence[Complaint], to_fix: Sequence[Finding] = ()) -> Refusal:
     """Build the error that rejects a fault because the system is already unhealthy."""
-    summary = "; ".join(complaint_text(problem) for problem in problems) or "the problem is intermittent"
+    summary = "; ".join(str(problem) for problem in problems) or "the problem is intermittent"
     explanation = Explanation(
         f"{reason}: {summary}.", findings=findings_among(problems), advice=Advice(suggested_fixes(to_fix))
     )

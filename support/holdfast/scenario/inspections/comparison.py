@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from typing import Protocol
 
 from holdfast.base.compat import keep_old_fields
-from holdfast.base.explanation import complaint_text
+from holdfast.base.explanation import Complaint
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.scenario.world import World
 
@@ -17,7 +17,7 @@ class Comparison:
     """How a stored record differs from what was confirmed to a client. Without differences, it is intact."""
 
     name: str  # of the record, such as "order 1042"
-    differences: Sequence[str]
+    differences: Sequence[Complaint]
     figure: str = ""  # the size of the difference, for the headline of a failure
 
     @property
@@ -27,7 +27,7 @@ class Comparison:
         return f"{headline}: {self.figure}" if self.figure else headline
 
     def __str__(self) -> str:
-        return f"{self.name}: {'; '.join(map(complaint_text, self.differences)) or 'intact'}"
+        return f"{self.name}: {'; '.join(map(str, self.differences)) or 'intact'}"
 
 
 class ConfirmedRecord(Protocol):

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 
-from holdfast.base.explanation import Advice, Explanation, Suggestion
+from holdfast.base.explanation import Advice, Complaint, Explanation, Suggestion
 from holdfast.findings.finding import Finding
 from holdfast.findings.printing import ordered_changes
 from holdfast.scenario.world import World
 
 
-def record_causes(world: World, causes: Sequence[str]) -> list[str]:
+def record_causes(world: World, causes: Sequence[Complaint]) -> list[Complaint]:
     """Remember which of a failure's possible causes are `Finding` objects, and return all the causes unchanged.
 
     If the step fails, the report suggests their fixes. Each finding must name its workload: see `attribute_to`.
@@ -21,9 +21,9 @@ def record_causes(world: World, causes: Sequence[str]) -> list[str]:
     return list(causes)
 
 
-def attribute_to(workload: str, causes: Iterable[str]) -> list[str]:
+def attribute_to(workload: str, causes: Iterable[Complaint]) -> list[Complaint]:
     """Return the causes of a failure, with `workload` set as the subject of each `Finding` that has none."""
-    result: list[str] = []
+    result: list[Complaint] = []
     for cause in causes:
         if isinstance(cause, Finding) and not cause.about:
             result.append(cause.of(workload))

@@ -14,7 +14,7 @@ from dataclasses import dataclass, field, replace
 from math import inf, isfinite
 
 from holdfast.base.errors import Unknown
-from holdfast.base.explanation import complaint_text
+from holdfast.base.explanation import Complaint
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.report.attach import attach_table
 from holdfast.report.caveats import attach_caveat
@@ -39,7 +39,7 @@ class ExplainedVerdict:
     """A verdict, with the causes that were observed in the live system and the figures that were measured."""
 
     verdict: Verdict
-    causes: Sequence[str] = ()
+    causes: Sequence[Complaint] = ()
     figures: Sequence[ReportRow] = ()
 
     def attach(self, name: str) -> ExplainedVerdict:
@@ -54,11 +54,11 @@ def keeps_the_promise(promise: str, *, figure_told: bool = False) -> ComplaintMa
     Set `figure_told` if the failure's first line already has the measured value, so that the details omit it.
     """
 
-    def complaints(judged: ExplainedVerdict) -> list[str]:
+    def complaints(judged: ExplainedVerdict) -> list[Complaint]:
         if judged.verdict.kept:
             return []
         if judged.verdict.kind != "broken":
-            causes = "; ".join(complaint_text(cause) for cause in judged.causes)
+            causes = "; ".join(str(cause) for cause in judged.causes)
             raise Unknown(f'could not verify "{promise}": {judged.verdict.reason}; {causes}'.rstrip("; "))
         if figure_told and judged.causes:
             return list(judged.causes)
@@ -249,7 +249,7 @@ def _describe_outage(judgement: DowntimeJudgement, endpoint: MeasuredEndpoint) -
         most=bounds.upper if bounds.recovered else None,
         promised=float(judgement.limit),  # a step passes a Duration, which would print as the feature's words
         tried=sum(attempt.start >= start for attempt in endpoint.attempts),
-        risk=judgement.recovery_budget.describe_excess(judgement.limit) if budget_applies else "",
+        risk=str(judgement.recovery_budget.describe_excess(judgement.limit)) if budget_applies else "",
         after=judgement.counted_from,
         one_of_several=len(judgement.endpoints) > 1,
         in_a_row=streak_length if endpoint.verdict.kept else 0,

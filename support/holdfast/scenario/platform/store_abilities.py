@@ -16,6 +16,7 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Protocol, runtime_checkable
 
+from holdfast.base.explanation import Complaint
 from holdfast.faults.base import Fault
 from holdfast.findings.finding import Finding
 from holdfast.scenario.platform.workloads import Pod
@@ -148,7 +149,7 @@ class ReportsPartitionRisks(Protocol):
     """A store with settings that lose confirmed writes only when the primary is cut off from its replicas."""
 
     @abstractmethod
-    def split_risks(self) -> Sequence[str]:
+    def split_risks(self) -> Sequence[Complaint]:
         """Return the settings that lose confirmed writes in a network partition.
 
         If there are any, such a fault needs `allow.data_loss` in the profile.
@@ -160,7 +161,7 @@ class ReportsOtherRisks(Protocol):
     """A store with settings that endanger a promise without making any fault unsafe."""
 
     @abstractmethod
-    def other_risks(self) -> Sequence[str]:
+    def other_risks(self) -> Sequence[Complaint]:
         """Return the settings that endanger a promise but make no fault unsafe. They are only reported."""
 
 
@@ -196,7 +197,7 @@ class ExplainsDowntime(Protocol):
     """A store with settings that stop all writes until a lost member is back."""
 
     @abstractmethod
-    def why_down(self) -> Sequence[str]:
+    def why_down(self) -> Sequence[Complaint]:
         """Return the settings that block all writes while a member is down.
 
         They are read before the fault, and reported if the downtime is too long.
@@ -208,7 +209,7 @@ class ExplainsLostWrites(Protocol):
     """A store that can infer a cause from the pattern of lost writes."""
 
     @abstractmethod
-    def why_lost(self, verdicts: Sequence[LedgerVerdict], /) -> Sequence[str]:
+    def why_lost(self, verdicts: Sequence[LedgerVerdict], /) -> Sequence[Complaint]:
         """Return the likely causes of data loss, given which writes each member lacks."""
 
 
@@ -217,7 +218,7 @@ class DiagnosesFailover(Protocol):
     """A store that adds its failover settings to the diagnosis of a failed scenario."""
 
     @abstractmethod
-    def failover_report(self, limit: float, /) -> tuple[Sequence[str], Sequence[str]]:
+    def failover_report(self, limit: float, /) -> tuple[Sequence[str], Sequence[Complaint]]:
         """Return two lists: the failover's settings and history, and the settings that make it exceed `limit`."""
 
 

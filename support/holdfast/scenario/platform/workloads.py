@@ -13,6 +13,7 @@ from typing import Protocol
 
 from holdfast.base.english import the
 from holdfast.base.errors import Skipped, Unknown
+from holdfast.base.explanation import Complaint
 from holdfast.base.hosts import with_port
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Deadline
@@ -185,14 +186,14 @@ class Workload:
 
     # Health
 
-    def problems(self, deadline: Deadline) -> list[str]:
+    def problems(self, deadline: Deadline) -> Sequence[Complaint]:
         """Describe the pods that are missing, not ready or terminating."""
         del deadline  # the API server responds at once
         state = self.system.parts.state(self.name)
         terminating = [f"{pod.name} is still terminating" for pod in state.pods if pod.leaving]
         return [*state.complaints(), *terminating]
 
-    def unsettled(self, deadline: Deadline) -> list[str]:
+    def unsettled(self, deadline: Deadline) -> Sequence[Complaint]:
         """Return the reasons why the workload is not yet stable enough for a fault to be injected.
 
         The default is an empty list, because stateless pods may come and go at any time. Stores override this.
@@ -405,7 +406,7 @@ class WorkloadState:
         """
         return self.name if self.entry_name in self.name else f"{self.entry_name} {self.name}"
 
-    def complaints(self) -> list[str]:
+    def complaints(self) -> Sequence[Complaint]:
         """Return the workload's problems, such as missing or unready pods, as messages."""
         return list(self.findings())
 
@@ -546,10 +547,10 @@ def seconds_since_deploy(states: Sequence[WorkloadState], now: datetime) -> floa
 def have_all_pods_ready() -> ComplaintMatcher[Sequence[WorkloadState]]:
     """Match if every workload has all its pods, ready and of the current revision. An empty list never matches."""
 
-    def complaints(states: Sequence[WorkloadState]) -> list[str]:
+    def complaints(states: Sequence[WorkloadState]) -> list[Complaint]:
         if not states:
             return ["no workload was found"]
-        problems: list[str] = []
+        problems: list[Complaint] = []
         for state in states:
             problems.extend(state.complaints())
         return problems

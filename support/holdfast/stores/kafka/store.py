@@ -16,6 +16,7 @@ from holdfast.plugin.store import (
     AtLeastOnce,
     Broken,
     Checker,
+    Complaint,
     ConsumesMessages,
     Deadline,
     EstimatesTakeover,
@@ -109,7 +110,7 @@ class Kafka(
         other_topics = [name for name in view.topics if name not in topics and not _has_test_topic_name(name)]
         return view.leaderships([*test_topics, *topics, *other_topics])
 
-    def risks(self, deadline: Deadline) -> list[str]:
+    def risks(self, deadline: Deadline) -> Sequence[Complaint]:
         """Return the settings under which losing a broker could lose a confirmed message."""
         del deadline
         return [*rules.detect_message_loss(self._fetch_settings()), *self.ephemeral_data_risks()]
@@ -127,7 +128,7 @@ class Kafka(
             risks.append(f"the controllers' metadata is not on a persistent volume: {names}")
         return risks
 
-    def other_risks(self) -> Sequence[str]:
+    def other_risks(self) -> Sequence[Complaint]:
         """Return the findings that block no fault: availability risks, unsafe defaults and unreadable settings."""
         settings = self._fetch_settings()
         defaults = rules.detect_weak_defaults(settings.broker, self.entry.min_pods)
@@ -164,7 +165,7 @@ class Kafka(
             raise Unknown(f"the account may not read log.dirs of {pod.name}")
         return [folder.strip() for folder in [*folders.split(","), broker.get("metadata.log.dir")] if folder]
 
-    def try_out(self) -> list[str]:
+    def try_out(self) -> Sequence[Complaint]:
         """Report leadership problems for `holdfast profile check`. If there are none, dry-run creating a topic."""
         disputes = super().try_out()
         if not disputes:

@@ -14,6 +14,7 @@ from holdfast.plugin.store import (
     MAX_PROBE_RUN_S,
     MINORITY,
     NOT_DERIVED,
+    Complaint,
     ConnectionLimit,
     Deadline,
     EstimatesTakeover,
@@ -109,13 +110,13 @@ class MongoDB(
         del deadline  # the query has its own short timeout
         return self.fetch_view().leadership(self.entry.min_pods)
 
-    def try_out(self) -> list[str]:
+    def try_out(self) -> Sequence[Complaint]:
         """Check the primary and the account's privileges for `holdfast profile check`, and return any problems."""
         view = self.fetch_view()
         connection_errors = self._check_write_access(view, view.primary) if view.primary else []
         return [*view.leadership(self.entry.min_pods).disputes, *connection_errors]
 
-    def risks(self, deadline: Deadline) -> list[str]:
+    def risks(self, deadline: Deadline) -> Sequence[Complaint]:
         """Report a second replica set, a weak write concern, and members without a journal or a volume."""
         del deadline
         view = self.fetch_view()
@@ -127,11 +128,11 @@ class MongoDB(
                 findings += rules.detect_no_journal(member.pod.name, options.get("storage", {}), promises)
         return [*findings, *self.outage_risks()]
 
-    def why_down(self) -> Sequence[str]:
+    def why_down(self) -> Sequence[Complaint]:
         """Return the settings of the replica set that block writes while one member is down."""
         return list(rules.detect_stalls(self._fetch_durability(self.fetch_view())))
 
-    def other_risks(self) -> Sequence[str]:
+    def other_risks(self) -> Sequence[Complaint]:
         """Return the findings that block no fault: availability risks, and an unsafe default write concern."""
         view = self.fetch_view()
         durability = self._fetch_durability(view)
@@ -282,11 +283,11 @@ class MongoDB(
             for writer, seq, note in response["notes"]
         ]
 
-    def why_lost(self, verdicts: Sequence[LedgerVerdict]) -> Sequence[str]:
+    def why_lost(self, verdicts: Sequence[LedgerVerdict]) -> Sequence[Complaint]:
         """Explain lost writes: name the members that rolled back, and the settings that allowed the loss."""
         if not any(verdict.lost for verdict in verdicts):
             return ()
-        causes: list[str] = []
+        causes: list[Complaint] = []
         with contextlib.suppress(ObserverError, Unknown):  # the loss is then reported without a cause
             for name, (rollback_id, process) in self._fetch_rollback_ids().items():
                 initial_id, initial_process = self._initial_rollback_ids.get(name, (rollback_id, process))

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
-from holdfast.plugin.store import Finding, Leadership
+from holdfast.plugin.store import Complaint, Finding, Leadership
 from holdfast.stores.mongodb import rules
 from holdfast.stores.mongodb.member import MongoMember
 
@@ -30,7 +30,7 @@ class MongoView:
         """The member to read the set's settings from: the primary, or else any member that has a configuration."""
         return self.primary or next((member for member in self.members if member.config), None)
 
-    def second_set_findings(self) -> list[str]:
+    def second_set_findings(self) -> list[Complaint]:
         """Return a finding if the pods are not all of one replica set."""
         return list(rules.detect_second_set(self.members))
 

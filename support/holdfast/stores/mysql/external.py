@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 
 from holdfast.plugin.store import (
     DIRECT,
     MAX_PROBE_RUN_S,
+    Complaint,
     ConnectionLimit,
     Deadline,
     Identity,
@@ -82,7 +83,7 @@ class ExternalMysql(OutsideStore, ReportsConnectionLimits):
                 table.MysqlTestTable(self.client, [member])
         return problems
 
-    def risks(self, deadline: Deadline) -> list[str]:
+    def risks(self, deadline: Deadline) -> Sequence[Complaint]:
         """Return the settings that could lose a confirmed write.
 
         Semi-synchronous replication is checked only if it is on, because a provider may replicate in ways that SQL does
@@ -91,7 +92,7 @@ class ExternalMysql(OutsideStore, ReportsConnectionLimits):
         del deadline
         member = self._fetch_primary()
         promises = self.promises_at_risk[Stops.PRIMARY]
-        risks: list[str] = list(rules.detect_unflushed(member, promises))
+        risks: list[Complaint] = list(rules.detect_unflushed(member, promises))
         _, semi_sync_enabled = member.semi_sync_setting("enabled")
         if semi_sync_enabled == "ON":
             risks += rules.detect_weak_replication(member, promises)

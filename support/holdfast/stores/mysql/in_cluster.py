@@ -12,6 +12,7 @@ from holdfast.plugin.store import (
     MINORITY,
     Access,
     BaseStore,
+    Complaint,
     ConnectionLimit,
     Deadline,
     EndpointWriters,
@@ -64,7 +65,7 @@ class InClusterMysql(
 
     entry: MysqlSection
     _table: table.MysqlTestTable
-    _risks_before_fault: Sequence[str] = ()
+    _risks_before_fault: Sequence[Complaint] = ()
 
     def __init__(self, system: Installation, name: str) -> None:
         super().__init__(system, name)
@@ -109,7 +110,7 @@ class InClusterMysql(
         self._access.raise_if_blocked(pods, errors)
         return view
 
-    def risks(self, deadline: Deadline) -> list[str]:
+    def risks(self, deadline: Deadline) -> Sequence[Complaint]:
         """Return the settings that could lose a confirmed write, on every member that is or may become a primary."""
         del deadline
         view = self.fetch_view()
@@ -127,7 +128,7 @@ class InClusterMysql(
             *self.ephemeral_data_risks([view.pods[member.name] for member in members]),
         ]
 
-    def _restart_risks(self, member: MysqlMember, promises: Sequence[str]) -> Iterable[str]:
+    def _restart_risks(self, member: MysqlMember, promises: Sequence[str]) -> Iterable[Complaint]:
         """Report settings that are safe now, but that a restart of this member would undo."""
         for pod in self.system.parts.pod_objects(self.name):
             if pod["metadata"]["name"] == member.name:
@@ -135,14 +136,14 @@ class InClusterMysql(
                 yield from rules.detect_binlog_after_restart(member, configured, promises)
 
     @abstractmethod
-    def replication_risks(self, view: MysqlView) -> Iterable[str]:
+    def replication_risks(self, view: MysqlView) -> Iterable[Complaint]:
         """Return the replication settings under which a confirmed write may never reach the other members."""
 
-    def why_lost(self, verdicts: Sequence[LedgerVerdict]) -> Sequence[str]:
+    def why_lost(self, verdicts: Sequence[LedgerVerdict]) -> Sequence[Complaint]:
         """Return the risky settings from before the fault as the likely causes, if any write was lost."""
         return self._risks_before_fault if any(verdict.lost for verdict in verdicts) else ()
 
-    def try_out(self) -> list[str]:
+    def try_out(self) -> Sequence[Complaint]:
         """Check the members, the write privileges and each endpoint for `holdfast profile check`. Return problems."""
         if problems := super().try_out():
             return problems

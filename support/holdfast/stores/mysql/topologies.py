@@ -6,6 +6,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress
 
 from holdfast.plugin.store import (
+    Complaint,
     Deadline,
     ExplainsDowntime,
     Finding,
@@ -107,7 +108,7 @@ class SinglePrimaryMysql(InClusterMysql, Store, NeedsBootstrap, ReportsOtherRisk
                 gaps += _replication_problems(member, primary)
         return Leadership(summary, [], replica_count, gaps, view.pods[primary.name], silent=silent)
 
-    def replication_risks(self, view: MysqlView) -> Iterable[str]:
+    def replication_risks(self, view: MysqlView) -> Iterable[Complaint]:
         """Return the semi-sync settings under which a promoted replica could lack confirmed writes."""
         (primary,) = self.writable_members(view)
         # A fixed primary comes back with its own data, and a group confirms only what a majority has.
@@ -115,7 +116,7 @@ class SinglePrimaryMysql(InClusterMysql, Store, NeedsBootstrap, ReportsOtherRisk
             return ()
         return rules.detect_weak_replication(primary, ("DB-104", "DB-108"))
 
-    def other_risks(self) -> Sequence[str]:
+    def other_risks(self) -> Sequence[Complaint]:
         """Return the findings that block no fault: a late semi-sync wait point, and writable replicas."""
         view = self.fetch_view()
         primaries = self._primaries(view)
@@ -237,19 +238,19 @@ class Galera(InClusterMysql, ExplainsDowntime, GuardsOutage, NeedsBootstrap, Rep
             problems.append(f"{_SPLIT_MESSAGE}: {', '.join(partitioned)}")
         return problems
 
-    def replication_risks(self, view: MysqlView) -> Iterable[str]:
+    def replication_risks(self, view: MysqlView) -> Iterable[Complaint]:
         """Return the Galera options under which a member confirms writes without a quorum."""
         findings: list[Finding] = []
         for member in view.members:
             findings += rules.detect_ignored_quorum(member)
         return rules.merge_members(findings)
 
-    def other_risks(self) -> Sequence[str]:
+    def other_risks(self) -> Sequence[Complaint]:
         """Report a cluster of only two members, which loses its quorum when one fails."""
         view = self.fetch_view()
         return rules.detect_two_members(len(view.pods), view.members)
 
-    def why_down(self) -> Sequence[str]:
+    def why_down(self) -> Sequence[Complaint]:
         """Return the findings that explain why writes stop while one member is down."""
         return self.other_risks()
 

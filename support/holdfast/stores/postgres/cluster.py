@@ -11,6 +11,7 @@ from typing import Any, cast
 from hamcrest import not_
 
 from holdfast.base.errors import Broken, Unknown
+from holdfast.base.explanation import Complaint
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, eventually, fixed_interval
 from holdfast.clients.sql import Row, SqlError
 from holdfast.failover.access import Access, access_denied
@@ -126,7 +127,7 @@ class Postgres(
         self._access.proven |= self.entry.min_pods == 1
         return "" if result == 1 else "returns a wrong result for SELECT 1"
 
-    def problems(self, deadline: Deadline) -> list[str]:
+    def problems(self, deadline: Deadline) -> Sequence[Complaint]:
         """Return why the database is unhealthy: unready pods, no agreed primary, or replication not as configured."""
         pod_problems = Workload.problems(self, deadline)
         if not self.roles_affect_health:
@@ -168,7 +169,7 @@ class Postgres(
             silent=unresponsive,
         )
 
-    def risks(self, deadline: Deadline) -> list[str]:
+    def risks(self, deadline: Deadline) -> Sequence[Complaint]:
         """Return the settings that can lose confirmed writes. Raise Unknown if they cannot be read.
 
         With a failover manager, every member is checked, because any of them may be promoted.
@@ -354,7 +355,7 @@ class Postgres(
         timing = self.manager.timing(live_settings, self.system.clients())
         return PAUSED if timing.paused else ""
 
-    def failover_report(self, limit: float) -> tuple[Sequence[str], Sequence[str]]:
+    def failover_report(self, limit: float) -> tuple[Sequence[str], Sequence[Complaint]]:
         """Return lines about the failover settings and history, and the reasons why a failover would exceed `limit`.
 
         Raise Unknown if the failover manager's settings cannot be read.
@@ -474,8 +475,8 @@ class Postgres(
         return [risk for setting in settings if (risk := setting.risk())]
 
     def _find_data_loss_risks(
-        self, leader: Pod, replicas: Sequence[Pod], known_risks: Sequence[str] = (), *, replicated: bool = True
-    ) -> list[str]:
+        self, leader: Pod, replicas: Sequence[Pod], known_risks: Sequence[Complaint] = (), *, replicated: bool = True
+    ) -> list[Complaint]:
         """Return `known_risks` plus the settings and unlogged tables that can lose confirmed writes.
 
         Raise AccessDenied if there are none but the account cannot see the server's `synchronous_commit`.

@@ -7,6 +7,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
+from holdfast.base.explanation import Complaint
 from holdfast.base.inferred import mark_inferred
 from holdfast.discovery.addresses import Address
 from holdfast.discovery.endpoints import Mentions, as_name_list, follows_a_label, services_for_writes, with_endpoints
@@ -246,7 +247,7 @@ def _with_proxies(draft: DiscoveredComponent, proxies: Sequence[Proxy]) -> Disco
     draft = _with_pooler_account(draft, first_proxy)
     endpoint = first_proxy.address(draft.entry.get("port", _PORT))
     keep_direct_service = direct_service and not _writes_reach_replicas(draft)
-    risks: list[str] = list(_without_service_finding(draft))
+    risks: list[Complaint] = list(_without_service_finding(draft))
     for proxy in distinct_proxies:
         risks.extend(proxy.risks(rules.PROXY_PROMISES))
     blocked = list(draft.shut_out)
@@ -284,7 +285,7 @@ def build_draft(
     server: Json,
     topology: str,
     entry: Mapping[str, Any],
-    risks: Sequence[str],
+    risks: Sequence[Complaint],
     unseen: Sequence[str] = (),
     account: str = f"an account with fewer privileges will do; {NO_PUBLICATION_NOTE}",
     ports: Sequence[int] = (),

@@ -8,7 +8,7 @@ from functools import cached_property, partial
 from types import MappingProxyType
 
 from holdfast.base.errors import Unknown, unsafe_target
-from holdfast.base.explanation import Explanation
+from holdfast.base.explanation import Complaint, Explanation
 from holdfast.base.waiting import Deadline
 from holdfast.clients.sql import SqlError
 from holdfast.failover.access import collect_all_problems
@@ -96,7 +96,7 @@ class ExternalPostgres(PostgresBase, OutsideStore, ReportsOtherRisks):
         check_privilege = partial(self.ledger_table.require_create_privilege, self.name, self.account)
         return collect_all_problems(check_privilege) or drill.preflight_problems(self)
 
-    def risks(self, deadline: Deadline) -> list[str]:
+    def risks(self, deadline: Deadline) -> Sequence[Complaint]:
         """Return the primary's settings and tables that can lose confirmed writes.
 
         SQL does not show any replication that the provider does at another level, such as mirrored disks.
@@ -129,7 +129,7 @@ class ExternalPostgres(PostgresBase, OutsideStore, ReportsOtherRisks):
                 result.append(finding)
         return result
 
-    def other_risks(self) -> Sequence[str]:
+    def other_risks(self) -> Sequence[Complaint]:
         """Return the findings about replication slots and backups."""
         return [*slots.find_external_unbounded_slots(self), *drill.risks(self)]
 

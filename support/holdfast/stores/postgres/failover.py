@@ -7,6 +7,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
 
+from holdfast.base.explanation import Complaint
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
 from holdfast.failover.failover import Failover, FailoverEvent
 from holdfast.scenario.guards.safety import MEMBER_QUERY_TIMEOUT_S
@@ -76,13 +77,13 @@ class PostgresFailover(Failover):
         within = self.promotion_time(limit)
         self.world.eventually(partial(read_change, self), leadership.has_new_primary(), within, reason)
 
-    def downtime_causes(self, limit: float) -> list[str]:
+    def downtime_causes(self, limit: float) -> Sequence[Complaint]:
         """Return the settings that make the downtime exceed `limit`, including the leader lease if it is relevant."""
         if self.recovery_budget.title in budgets.LEASE_DEPENDENT_TITLES:
             return [*self.causes, *self.blame_slow_timeouts(self.settings.blame(limit))]
         return Failover.downtime_causes(self, limit)
 
-    def blame_slow_timeouts(self, causes: Sequence[str]) -> list[str]:
+    def blame_slow_timeouts(self, causes: Sequence[Complaint]) -> list[Complaint]:
         """Turn slow timeouts into findings, but only where their fix, a faster takeover, would help."""
         depends_on_other_settings = self.recovery_budget.title in (
             budgets.LOST_REPLICA,
@@ -92,14 +93,14 @@ class PostgresFailover(Failover):
             return list(causes)
         return Failover.blame_slow_timeouts(self, causes)
 
-    def blame_async_replication(self) -> list[str]:
+    def blame_async_replication(self) -> Sequence[Complaint]:
         """Record and return a finding if the database has a failover manager but no synchronous replica."""
         is_synchronous = self.settings.synchronous_mode or synchronous_replica_names(self.before.replication)
         if is_synchronous or not self.store.entry.failover:
             return []
         return record_causes(self.world, [ASYNCHRONOUS.found("no synchronous replica").of(self.store.name)])
 
-    def data_loss_causes(self) -> Sequence[str]:
+    def data_loss_causes(self) -> Sequence[Complaint]:
         """Return the possible causes of lost writes: problems before the fault, and asynchronous replication."""
         return [*self.causes, *self.blame_async_replication()]
 
@@ -115,11 +116,11 @@ class PostgresFailover(Failover):
             return [replace(direct, verdict=direct.measurement.judge(limit, _MIN_DIRECT_WRITES))]
         return ()
 
-    def explain(self, seen: Measurement, limit: float) -> Sequence[str]:
+    def explain(self, seen: Measurement, limit: float) -> Sequence[Complaint]:
         """Return the causes of the downtime: settings, a late application, or a database that stayed down."""
         if not self.traffic.writes_directly:
             return Failover.explain(self, seen, limit)
-        causes = self.downtime_causes(limit)
+        causes = list(self.downtime_causes(limit))
         application = seen.bounds
         direct = self.measure(DIRECT).bounds
         if endpoint_delays := self.explain_slow_endpoint(seen, limit):

@@ -6,6 +6,7 @@ from collections.abc import Iterable, Sequence
 from functools import partial
 
 from holdfast.base.errors import Unknown
+from holdfast.base.explanation import Complaint
 from holdfast.base.waiting import Deadline
 from holdfast.failover.access import collect_all_problems
 from holdfast.failover.store import Kind
@@ -55,7 +56,7 @@ class PostgresStore(Postgres, ReadsMembers, RemovesTestData, ReportsOtherRisks, 
         writer.start_member_writer(self.system, traffic, leader, keeps=True)
         return MINORITY
 
-    def try_out(self) -> list[str]:
+    def try_out(self) -> Sequence[Complaint]:
         """Return the problems that would prevent a run, in the members, endpoints, account or restore drill."""
         self.require_access()
         if problems := super().try_out():
@@ -70,7 +71,7 @@ class PostgresStore(Postgres, ReadsMembers, RemovesTestData, ReportsOtherRisks, 
         if not self.system.profile.why_no_test_data_in(self.name):
             self.ledger_table.require_create_privilege(self.name, self.account)
 
-    def other_risks(self) -> Sequence[str]:
+    def other_risks(self) -> Sequence[Complaint]:
         """Return the findings about replication slots and backups."""
         return [*slots.risks(self), *drill.risks(self)]
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass
 
+from holdfast.base.explanation import Complaint
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 
 
@@ -35,7 +36,7 @@ class PrimaryChange:
     before: str
     successors: Sequence[str]  # the members that have confirmed writes on a later timeline
     history: HistoryEntry | None  # None if the failover manager keeps no history that holdfast can read
-    causes: Sequence[str] = ()  # settings that prevent a promotion
+    causes: Sequence[Complaint] = ()  # settings that prevent a promotion
     current_primary: str = ""  # the primary after a switchover: a name, or "nobody"
     promotions: int = 1  # the number of promotions during a switchover, which must be 1
     proof: str = ""  # the failover manager's response to the switchover request
@@ -47,14 +48,14 @@ class PrimaryChange:
 def has_new_primary() -> ComplaintMatcher[PrimaryChange]:
     """Return a matcher that requires a new primary, and a complete history entry if the manager keeps a history."""
 
-    def complaints(change: PrimaryChange) -> list[str]:
+    def complaints(change: PrimaryChange) -> list[Complaint]:
         if change.current_primary == "nobody":
             return [f"no primary; {change.proof}"]
         if change.current_primary == change.before:
             return [f"{change.before} is still the primary; {change.proof}"]
         if not change.successors:
             return [*change.causes, f"no other member took over from {change.before}"]
-        problems = []
+        problems: list[Complaint] = []
         if change.promotions != 1:
             problems.append(f"the primary changed {change.promotions} times instead of once")
         if change.history:

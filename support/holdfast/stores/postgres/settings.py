@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
+from holdfast.base.explanation import Complaint
 from holdfast.scenario.platform.installation import ClientTimeouts
 from holdfast.stores.postgres import budgets
 from holdfast.verdicts.recovery_budget import NOT_DERIVED, RecoveryBudget
@@ -50,7 +51,7 @@ class FailoverSettings:
         """Return the expected recovery time when the primary's node is lost."""
         return budgets.node_lost(self.lease, self.loop_wait)
 
-    def blame(self, limit: float) -> list[str]:
+    def blame(self, limit: float) -> Sequence[Complaint]:
         """Return a message if failover is paused, or if the lease makes it take more than `limit` seconds."""
         if self.paused:
             return [PAUSED]

@@ -20,6 +20,7 @@ from holdfast.plugin.store import (
     AtLeastOnce,
     Broken,
     Checker,
+    Complaint,
     ConnectionLimit,
     ConsumesMessages,
     Deadline,
@@ -164,17 +165,17 @@ class RabbitMq(
         """Return True unless `pods` is empty, because any server may lead a queue that the profile does not list."""
         return bool(pods)
 
-    def try_out(self) -> list[str]:
+    def try_out(self) -> Sequence[Complaint]:
         """Log in by AMQP and to the management API, and report leadership problems for `holdfast profile check`."""
         self._servers.run_amqp_query(self._servers.responding_pod(), "sign_in", {})
         return super().try_out()
 
-    def risks(self, deadline: Deadline) -> list[str]:
+    def risks(self, deadline: Deadline) -> list[Complaint]:
         """Return the queue and volume settings under which losing a server could lose a confirmed message."""
         del deadline
         pod = self._servers.responding_pod()
         knows_folder = self._await_data_folder(pod)  # first, because any volume passes if the folder is unknown
-        risks = [
+        risks: list[Complaint] = [
             *(finding for finding in self._queue_findings() if finding.rule.stops is Stops.PRIMARY),
             *self.ephemeral_data_risks(),
         ]
@@ -192,24 +193,24 @@ class RabbitMq(
         pods_by_node, nodes_seen_by_pod, _ = self._servers.fetch_nodes()
         return rules.verify_guess(guess, {node: pod.name for node, pod in pods_by_node.items()}, nodes_seen_by_pod)
 
-    def other_risks(self) -> Sequence[str]:
+    def other_risks(self) -> Sequence[Complaint]:
         """Return the findings about queues that block no fault."""
         return [finding for finding in self._queue_findings() if finding.rule.stops is Stops.NOTHING]
 
-    def why_down(self) -> Sequence[str]:
+    def why_down(self) -> Sequence[Complaint]:
         """Return a finding if the weakest queue of a cluster has too few replicas to work while a server is down."""
         weakest = min(self._fetch_application_queues(), key=lambda queue: queue.durability_rank)
         if not self.entry.copies:
             return []
         return [finding.of(self.name) for finding in rules.detect_too_few_copies(weakest)]
 
-    def why_lost(self, verdicts: Sequence[LedgerVerdict]) -> Sequence[str]:
+    def why_lost(self, verdicts: Sequence[LedgerVerdict]) -> Sequence[Complaint]:
         """Return the settings that keep messages off the disk as the likely causes, if any message was lost."""
         if not any(verdict.lost for verdict in verdicts):
             return ()
         return [finding.of(self.name) for finding in self._transient_findings]
 
-    def split_risks(self) -> Sequence[str]:
+    def split_risks(self) -> Sequence[Complaint]:
         """Report a `cluster_partition_handling` that allows split brain, which affects Mnesia but not Khepri."""
         if not self.entry.copies:
             return ()
@@ -234,11 +235,11 @@ class RabbitMq(
                 return [ConnectionLimit(f'the virtual host "{self.entry.vhost}"', "max-connections", limit, used)]
         return []
 
-    def space_shortages(self) -> Sequence[str]:
+    def space_shortages(self) -> Sequence[Complaint]:
         """Report the nodes where test messages could trigger a memory or disk alarm, which blocks all publishers."""
         columns = "name,running,mem_used,mem_limit,disk_free,disk_free_limit"
         pod = self._servers.responding_pod()
-        findings: list[str] = []
+        findings: list[Complaint] = []
         for node in self._servers.get(pod, f"nodes?columns={columns}")[0]:
             if not node["running"]:
                 continue
@@ -311,7 +312,7 @@ class RabbitMq(
         """Declare a test queue with the settings and leader of the weakest application queue, and start publishing."""
         if shortages := self.space_shortages():  # `allow.data_loss` does not cover an alarm
             # A subclass may report plain texts.
-            summary = "; ".join(shortage.text if isinstance(shortage, Finding) else shortage for shortage in shortages)
+            summary = "; ".join(map(str, shortages))
             problem = f"{the(self.name, 'The')} has too little free memory or disk space: {summary}."
             raise unsafe_target(problem, rules.NEAR_ALARM.fix)
         ledger = new_ledger(self.system)

@@ -9,6 +9,7 @@ from functools import cached_property, partial
 from typing import Any, cast
 
 from holdfast.base.errors import Skipped, Unknown
+from holdfast.base.explanation import Complaint
 from holdfast.base.matchers import ComplaintMatcher
 from holdfast.base.waiting import Deadline, is_cluster_connection_error
 from holdfast.failover.access import access_denied
@@ -273,10 +274,10 @@ class Redis(RespWorkload, Store, EstimatesTakeover, RemovesTestData):
         """The number of Sentinels that the profile expects, or 0 if it describes none."""
         return self.entry.sentinel.min_pods if self.entry.sentinel else 0
 
-    def unsettled(self, deadline: Deadline) -> list[str]:
+    def unsettled(self, deadline: Deadline) -> Sequence[Complaint]:
         """Describe any missing replicas or Sentinels, and any disagreement about the master or the members."""
         del deadline  # each query has its own timeout
-        return list(self.healthy_matcher().complaints(self.view())) if self.roles_affect_health else []
+        return list(self.healthy_matcher().check(self.view())) if self.roles_affect_health else []
 
     def leadership(self, deadline: Deadline) -> Leadership:
         """Query all servers and Sentinels, and return the master together with any problems.

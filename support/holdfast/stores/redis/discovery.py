@@ -6,6 +6,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
+from holdfast.base.explanation import Complaint
 from holdfast.discovery.addresses import Address
 from holdfast.discovery.endpoints import Mentions, as_name_list, follows_a_label, services_for_writes, with_endpoints
 from holdfast.discovery.external_stores import NO_LOGIN, stores_outside
@@ -144,7 +145,11 @@ def _describe_size(workload: DeclaredWorkload) -> str:
 
 
 def _build_result(
-    workload: DeclaredWorkload, server: Json, summary: str, topology: Mapping[str, Any], extra_risks: Sequence[str]
+    workload: DeclaredWorkload,
+    server: Json,
+    summary: str,
+    topology: Mapping[str, Any],
+    extra_risks: Sequence[Complaint],
 ) -> DiscoveredComponent:
     """Build the discovery result of an in-cluster Redis: its profile entry, findings and fixes.
 

@@ -8,6 +8,7 @@ from itertools import pairwise
 from typing import Protocol
 
 from holdfast.base.errors import Broken, Unknown
+from holdfast.base.explanation import Complaint
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, is_cluster_connection_error
 from holdfast.failover.health_checks import reject_data_loss_risk
@@ -255,10 +256,10 @@ def _wait_for_recovery(world: World, name: str) -> str:
     system = world.installation
     is_healthy = redis_of(system).healthy_matcher()
 
-    def complaints(state: tuple[CacheView, Sequence[Pod]]) -> list[str]:
+    def complaints(state: tuple[CacheView, Sequence[Pod]]) -> list[Complaint]:
         view, ready_pods = state
         not_ready = [] if name in {pod.name for pod in ready_pods} else [f"{name} is not ready"]
-        return [*not_ready, *is_healthy.complaints(view)]
+        return [*not_ready, *is_healthy.check(view)]
 
     def poll(_: object) -> tuple[CacheView, Sequence[Pod]]:
         return redis_of(system).view(), system.parts.ready_pods(redis_of(system).name)

@@ -7,6 +7,7 @@ from functools import partial
 from typing import Any
 
 from holdfast.base.errors import AccessDenied, Unknown
+from holdfast.base.explanation import Complaint
 from holdfast.base.hosts import with_port
 from holdfast.base.waiting import Deadline
 from holdfast.failover.access import access_denied, merge_denials
@@ -122,7 +123,7 @@ class ExternalRedis(OutsideStore, RespWorkload, ReportsConnectionLimits):
             raise merge_denials(denials)
         return problems
 
-    def risks(self, deadline: Deadline) -> list[str]:
+    def risks(self, deadline: Deadline) -> Sequence[Complaint]:
         """Return a finding if the server has neither a replica in sync nor a working append-only file.
 
         Either is enough. ElastiCache, for example, has no append-only file and promotes a replica instead.
@@ -144,7 +145,7 @@ class ExternalRedis(OutsideStore, RespWorkload, ReportsConnectionLimits):
         """Return the server's `maxclients` limit with its current usage, if INFO reports it."""
         return limits_from_info(str(self.address), self._read_info())
 
-    def space_shortages(self) -> Sequence[str]:
+    def space_shortages(self) -> Sequence[Complaint]:
         """Return a finding if the server has too little free memory for test data.
 
         This is checked even without the opt-in for test data, because a website's journeys also cause writes.

@@ -10,6 +10,7 @@ from dataclasses import dataclass, field
 from holdfast.base.english import format_value
 from holdfast.base.errors import Unknown
 from holdfast.base.expect import expect
+from holdfast.base.explanation import Complaint
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.failover.failover import Failover, require_write_downtime_within
 from holdfast.profiles.stores import CACHE
@@ -57,7 +58,7 @@ class MasterFailover(Failover):
         """Always 0, because Redis has no election term for holdfast to compare."""
         return 0
 
-    def downtime_causes(self, limit: float) -> list[str]:
+    def downtime_causes(self, limit: float) -> Sequence[Complaint]:
         """Return the findings that may explain a slow failover.
 
         They include dead members that the Sentinels still listed before the fault.
@@ -66,7 +67,7 @@ class MasterFailover(Failover):
         dead_members = attribute_to(redis.name, rules.detect_dead_members(self.before, redis.entry))
         return [*Failover.downtime_causes(self, limit), *record_causes(self.world, dead_members)]
 
-    def explain(self, seen: Measurement, limit: float) -> Sequence[str]:
+    def explain(self, seen: Measurement, limit: float) -> Sequence[Complaint]:
         """Return the likely causes of the downtime that was measured in `seen`.
 
         Redis adds two to the general ones: a second master, or else a master that rejected writes because it had no
@@ -90,7 +91,7 @@ class MasterFailover(Failover):
             return
         old_addresses = {(sentinel.master, sentinel.port) for sentinel in self.before.sentinels}
 
-        def complaints(sentinels: Sequence[SentinelView]) -> list[str]:
+        def complaints(sentinels: Sequence[SentinelView]) -> list[Complaint]:
             addresses = {(sentinel.master, sentinel.port) for sentinel in sentinels if not sentinel.error}
             if len(addresses) == 1 and addresses.isdisjoint(old_addresses):
                 return []

@@ -7,6 +7,7 @@ from dataclasses import replace
 
 from holdfast.base.errors import AccessDenied, Unknown
 from holdfast.base.expect import expect
+from holdfast.base.explanation import Complaint
 from holdfast.base.waiting import Deadline, is_cluster_connection_error
 from holdfast.failover.access import collect_all_problems, merge_denials
 from holdfast.failover.store import Kind
@@ -71,7 +72,7 @@ class RedisStore(
 
     answers = (*Redis.answers, rules.NO_AOF, rules.WRITES_WITHOUT_REPLICA)
 
-    def risks(self, deadline: Deadline) -> list[str]:
+    def risks(self, deadline: Deadline) -> Sequence[Complaint]:
         """Return the persistence settings under which a restart could lose confirmed writes."""
         del deadline  # each query has its own timeout
         return [*persistence.restart_risks(self)]
@@ -80,7 +81,7 @@ class RedisStore(
         """Check a finding that was guessed from the manifests against the servers. Return the findings that hold."""
         return guesses.verify(self, guess)
 
-    def split_risks(self) -> Sequence[str]:
+    def split_risks(self) -> Sequence[Complaint]:
         """Return the settings under which a network partition could lose confirmed writes."""
         return persistence.partition_risks(self)
 
@@ -92,11 +93,11 @@ class RedisStore(
                 limits += limits_from_info(pod.name, parse_info(self.send_to_server(pod, ["INFO"])[0]))
         return limits
 
-    def other_risks(self) -> Sequence[str]:
+    def other_risks(self) -> Sequence[Complaint]:
         """Return findings about Sentinels that still list peers or replicas which no longer exist."""
         return rules.detect_dead_members(self.view(), self.entry) if self.entry.sentinel else ()
 
-    def space_shortages(self) -> Sequence[str]:
+    def space_shortages(self) -> Sequence[Complaint]:
         """Report the servers that have too little free memory or disk space for holdfast's test data."""
         return [*memory.find_memory_shortages(self), *super().space_shortages()]
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 
-from holdfast.base.explanation import distinct_complaints
+from holdfast.base.explanation import Complaint, distinct_complaints
 from holdfast.base.matchers import ComplaintMatcher, Final, without_complaints
 from holdfast.scenario.platform.workloads import Pod
 
@@ -101,9 +101,9 @@ class CacheView:
 def agrees_on_one_master(replica_count: int, sentinel_count: int) -> ComplaintMatcher[CacheView]:
     """Match a healthy Redis: one master with this many online replicas, and this many Sentinels that agree on it."""
 
-    def complaints(view: CacheView) -> list[str]:
+    def complaints(view: CacheView) -> list[Complaint]:
         if sum(server.role == "master" for server in view.servers) > 1:
-            return find_master_disputes(view)  # any missing replica is only a consequence of that
+            return [*find_master_disputes(view)]  # any missing replica is only a consequence of that
         return [*find_failover_obstacles(view, replica_count, sentinel_count), *find_master_disputes(view)]
 
     if sentinel_count:
@@ -152,14 +152,14 @@ def _why_master_is_unconfirmed(view: CacheView) -> str:
     return f"only {len(responding)} of {len(view.sentinels)} Sentinels confirm that"
 
 
-def find_failover_obstacles(view: CacheView, replica_count: int, sentinel_count: int) -> list[str]:
+def find_failover_obstacles(view: CacheView, replica_count: int, sentinel_count: int) -> list[Complaint]:
     """Describe what could prevent a failover: missing replicas or Sentinels, or Sentinels that are not ready for one.
 
     The two counts are the numbers that the profile expects.
     """
     if view.replicas is not None:
         replica_count = view.replicas
-    problems: list[str] = []
+    problems: list[Complaint] = []
     if len(view.sentinels) != sentinel_count:
         problems.append(f"found {len(view.sentinels)} Sentinels instead of {sentinel_count}")
     problems.extend(view.replica_problems)

@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from datetime import datetime
 
 from holdfast import ComplaintMatcher, ScenarioFaults, World, expect, throughout, without_complaints
+from holdfast.plugin.store import Complaint
 from holdfast.plugin.traffic import Incident
 from holdfast_examples.common.binding.waiting import poll_every
 
@@ -34,7 +35,7 @@ class CloudCheck:
         expect(list(complaints), _has_no_problems(self.expected), self.headline)
 
     def assert_within(
-        self, world: World, limit: float, find_problems: Callable[[], Iterable[str]], lasting: float = 0.0
+        self, world: World, limit: float, find_problems: Callable[[], Iterable[Complaint]], lasting: float = 0.0
     ) -> None:
         """Poll until there are no problems. Raise Broken if some remain `limit` seconds after the latest action.
 
@@ -44,21 +45,34 @@ class CloudCheck:
         remaining_s = max(0.0, limit - (time.monotonic() - since.at)) if since else float(limit)
         matcher = _has_no_problems(f"{self.expected}, within {limit:g} s")
         world.eventually(
-            lambda _: list(find_problems()), matcher, remaining_s, self.headline, lasting=lasting, pause=_POLL_PAUSE
+            lambda _: [str(problem) for problem in find_problems()],
+            matcher,
+            remaining_s,
+            self.headline,
+            lasting=lasting,
+            pause=_POLL_PAUSE,
         )
 
-    def assert_eventually(self, world: World, find_problems: Callable[[], Iterable[str]], extra_s: float = 0.0) -> None:
+    def assert_eventually(
+        self, world: World, find_problems: Callable[[], Iterable[Complaint]], extra_s: float = 0.0
+    ) -> None:
         """Poll until there are no problems, or raise Broken after the default timeout plus `extra_s` seconds.
 
         Use this where the promise has no time limit.
         """
         matcher, timeout_s = _has_no_problems(self.expected), world.suite.limits.at_rest + extra_s
-        world.eventually(lambda _: list(find_problems()), matcher, timeout_s, self.headline, pause=_POLL_PAUSE)
+        world.eventually(
+            lambda _: [str(problem) for problem in find_problems()],
+            matcher,
+            timeout_s,
+            self.headline,
+            pause=_POLL_PAUSE,
+        )
 
     def assert_throughout(self, span: float, find_problems: Callable[[], Iterable[str]]) -> None:
         """Poll for `span` seconds, and raise Broken at the first problem."""
         throughout(
-            lambda _: list(find_problems()),
+            lambda _: [str(problem) for problem in find_problems()],
             _has_no_problems(self.expected),
             span,
             self.headline,

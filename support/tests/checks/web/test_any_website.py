@@ -35,7 +35,7 @@ from holdfast.scenario.traffic import Traffic
 from holdfast.scenario.world import World
 from holdfast.verdicts.attempts import Attempt, Journal
 from support.tests.controls.control import fake
-from support.tests.explained import raises_explained
+from support.tests.explained import raises_explained, texts
 from support.tests.fakes.faults_fakes import FakeCluster, node_object, ready_pod
 from support.tests.fakes.notes_fake import PAGE, Notes
 from support.tests.profiles.test_settings import written
@@ -383,7 +383,7 @@ def test_a_website_that_ran_only_on_the_lost_node_is_reported(world: World) -> N
     lost = nodes.LostNode(world, fake(), None, nodes.TargetNode("two", {}), ingress_nodes=[])
     before = world.installation.parts.ready_pods("server")
     lost.ready_pods_before = {"front": before, "server": before[:1], "other": before[:1]}
-    assert lost.explain(NOTHING, 60) == ["every pod was on the lost node: server"]
+    assert texts(lost.explain(NOTHING, 60)) == ["every pod was on the lost node: server"]
     assert lost.extra_endpoints([], 60) == ()
 
 

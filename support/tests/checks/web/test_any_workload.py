@@ -120,7 +120,7 @@ def test_several_deployments_are_one_workload(tmp_path: Path, home: Home) -> Non
 def test_a_missing_deployment_among_several_is_reported(tmp_path: Path, home: Home) -> None:
     state = served_by(tmp_path, home, BOTH.replace("front", "canary")).installation.parts.state("server")
     assert not state.exists
-    assert "canary" in state.complaints()[0]
+    assert "canary" in str(state.complaints()[0])
 
 
 def test_a_release_of_several_is_complete_only_with_the_last(tmp_path: Path, home: Home) -> None:

@@ -13,6 +13,7 @@ from holdfast.checks.workloads import rollout
 from holdfast.scenario.incident import Incident
 from holdfast.scenario.world import World
 from support.tests.checks.web.test_any_website import CUT, NOTHING, PROFILE, SPACE, Home, world_of
+from support.tests.explained import texts
 
 
 @pytest.fixture
@@ -29,7 +30,9 @@ def test_a_release_that_ends_all_instances_at_once_is_the_cause(world: World, ho
     home.objects["deployments", SPACE, "notes"]["spec"]["strategy"] = {"type": "Recreate"}
     assert causes_of_errors(world, CUT) == []
     world.things.put(rollout.Release(world.installation, NOTHING, 0.0, [], 2, "", "server"))
-    assert causes_of_errors(world, CUT) == ["all old pods are terminated before a new one starts (strategy Recreate)"]
+    assert texts(causes_of_errors(world, CUT)) == [
+        "all old pods are terminated before a new one starts (strategy Recreate)"
+    ]
 
 
 def test_a_service_that_waits_for_no_readiness_is_the_cause_unless_it_is_headless(world: World, home: Home) -> None:
@@ -39,7 +42,7 @@ def test_a_service_that_waits_for_no_readiness_is_the_cause_unless_it_is_headles
     assert f"{name} also routes to unready pods" in causes_of_errors(world, CUT)[0]
     assert causes_of_errors(world, ["status 500: a defect"]) == [], "whoever has answered was ready"
     home.objects["deployments", SPACE, "front"]["spec"]["replicas"] = 1
-    assert causes_of_errors(world, CUT)[1:] == ["there is only one replica of front"]
+    assert texts(causes_of_errors(world, CUT))[1:] == ["there is only one replica of front"]
     world.subject = ""  # a system of which more is known than its website
     assert len(causes_of_errors(world, ['{"error": "shop_unavailable"}'])) == 1
     spec["clusterIP"] = "None"
@@ -60,7 +63,7 @@ def test_a_termination_explains_only_failures_that_coincide_with_it(
         "requests were cut off while a pod terminated: 2 of 3 within 5 s after a pod of the server was told to stop",
         "the server has no preStop hook",
     ]
-    assert causes_of_errors(world, CUT, [SYSTEM_CLOCK.now() - ago for ago in failed_ago]) == expected * named
+    assert texts(causes_of_errors(world, CUT, [SYSTEM_CLOCK.now() - ago for ago in failed_ago])) == expected * named
 
 
 def test_what_was_checked_before_a_drain_comes_first_and_once(world: World, home: Home) -> None:
@@ -75,9 +78,9 @@ def test_settings_explain_failed_requests(world: World, home: Home) -> None:
     assert causes_of_errors(world, ["no answer: time is over"]) == []
     template = home.objects["deployments", SPACE, "notes"]["spec"]["template"]
     del template["spec"]["containers"][1]["readinessProbe"]
-    assert causes_of_errors(world, CUT) == ["the server has no readiness probe"]
+    assert texts(causes_of_errors(world, CUT)) == ["the server has no readiness probe"]
     home.objects["deployments", SPACE, "front"]["spec"]["replicas"] = 1
-    assert causes_of_errors(world, CUT) == ["there is only one replica of front"]
+    assert texts(causes_of_errors(world, CUT)) == ["there is only one replica of front"]
     world.subject = ""
     assert causes_of_errors(world, CUT) == []
 
@@ -88,4 +91,4 @@ def test_a_teams_own_scenario_gets_the_causes_in_the_workload_that_its_fault_has
     world.subject = ""
     world.incident = incident = Incident(world, NOTHING, None)
     incident.affected_pods = world.installation.parts.pods("server")[:1]
-    assert causes_of_errors(world, CUT) == ["the server has no readiness probe"]
+    assert texts(causes_of_errors(world, CUT)) == ["the server has no readiness probe"]

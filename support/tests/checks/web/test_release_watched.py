@@ -230,4 +230,4 @@ def test_the_strategy_of_every_workload_of_the_website_is_a_cause(tmp_path: Path
     home.objects["deployments", SPACE, "notes"]["spec"]["strategy"] = {"rollingUpdate": {"maxUnavailable": 2}}
     made = world_of(tmp_path, home, PROFILE)
     made.things.put(rollout.Release(made.installation, NOTHING, 0.0, [], 2, "", "front"))
-    assert "maxUnavailable: 2" in causes_of_errors(made, CUT)[0]
+    assert "maxUnavailable: 2" in str(causes_of_errors(made, CUT)[0])

@@ -9,6 +9,7 @@ from datetime import UTC, datetime
 from typing import Any
 
 from holdfast import ComplaintMatcher, Deadline, Unknown, World, throughout, without_complaints
+from holdfast.plugin.store import Complaint
 from holdfast_examples.common.binding import shared_faults
 from holdfast_examples.jewelry_shop.binding.sales.receipts import background_workload_problems
 from holdfast_examples.jewelry_shop.binding.shop import Shop, shop_of
@@ -29,7 +30,7 @@ class GoldPriceReading:
     age: float  # in seconds; infinite if there is no price
     period: str  # the start of the price's period, as a timestamp
     missing_reason: str  # the message to report if there is no price, and otherwise empty
-    causes: Sequence[str] = ()
+    causes: Sequence[Complaint] = ()
 
     def __str__(self) -> str:
         return f"{self.age:.0f} s old"
@@ -61,7 +62,7 @@ def fetch_gold_price(system: Shop, store: TenantShop, limit: float) -> GoldPrice
 def is_younger_than(limit: float, after: datetime | None = None) -> ComplaintMatcher[GoldPriceReading]:
     """Match a gold price that is at most `limit` seconds old, and newer than `after` if that is given."""
 
-    def complaints(price: GoldPriceReading) -> list[str]:
+    def complaints(price: GoldPriceReading) -> list[Complaint]:
         if price.missing_reason or price.age > limit:
             return [price.missing_reason or f"the gold price is {price.age:.0f} s old", *price.causes]
         if price.age < 0:

@@ -8,6 +8,7 @@ from typing import Any
 
 from holdfast import ComplaintMatcher, HttpResponse, Unknown, World, expect, without_complaints
 from holdfast.plugin.checks import Comparison
+from holdfast.plugin.store import Complaint
 from holdfast_examples.common.binding.rejections import InvalidRequest, InvalidRequests
 from holdfast_examples.common.binding.responses import has_http_status
 from holdfast_examples.common.binding.rows import differences
@@ -94,7 +95,7 @@ class ItemSearchResult:
 def is_found_within(seconds: float) -> ComplaintMatcher[ItemSearchResult]:
     """Match if every search returned the item with the right values within `seconds`."""
 
-    def complaints(search: ItemSearchResult) -> list[str]:
+    def complaints(search: ItemSearchResult) -> list[Complaint]:
         late = [f"the slowest search took {search.seconds:.2f} s"] if search.seconds > seconds else []
         return [*search.compared.differences, *late]
 

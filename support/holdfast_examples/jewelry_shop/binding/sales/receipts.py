@@ -19,6 +19,7 @@ from holdfast import (
     throughout,
     without_complaints,
 )
+from holdfast.plugin.store import Complaint
 from holdfast_examples.common.binding.responses import has_http_status
 from holdfast_examples.jewelry_shop.binding.sales.opening import check_migrations
 from holdfast_examples.jewelry_shop.binding.shop import Shop, shop_of
@@ -71,7 +72,7 @@ class ReceiptSnapshot:
     orphaned_receipts: int  # receipts that belong to no completed sale of the shop
     days: Mapping[str, Mapping[str, Any]]  # the shop's sales report, by date
     unreadable: str = ""  # the error, if the receipts could not be queried
-    causes: Sequence[str] = ()  # other problems that may explain missing receipts
+    causes: Sequence[Complaint] = ()  # other problems that may explain missing receipts
 
     def __str__(self) -> str:
         with_one = sum(row["receipts"] == 1 for row in self.sales)
@@ -168,7 +169,7 @@ def _wait_for_receipts(world: World, matcher: ComplaintMatcher[ReceiptSnapshot],
     """Poll sales and receipts until they match. Raise Broken with `reason` at `limit` seconds after the last sale."""
     batch, system = world.things.get(SalesBatch), shop_of(world)
 
-    def complaints(snapshot: ReceiptSnapshot) -> list[str]:
+    def complaints(snapshot: ReceiptSnapshot) -> list[Complaint]:
         return [*matcher.complaints(snapshot), *snapshot.causes]
 
     def poll(_: Deadline) -> ReceiptSnapshot:
@@ -181,9 +182,9 @@ def _wait_for_receipts(world: World, matcher: ComplaintMatcher[ReceiptSnapshot],
     world.eventually(poll, with_causes, max(0.0, limit - (time.monotonic() - batch.finished_at)), reason)
 
 
-def background_workload_problems(system: Shop) -> list[str]:
+def background_workload_problems(system: Shop) -> list[Complaint]:
     """Return the problems of the scheduler and worker workloads, such as missing replicas."""
-    problems: list[str] = []
+    problems: list[Complaint] = []
     for workload in ("scheduler", "background worker"):
         problems.extend(system.parts.state(workload).complaints())
     return problems

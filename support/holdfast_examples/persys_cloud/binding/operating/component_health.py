@@ -10,6 +10,7 @@ from typing import ClassVar
 
 from holdfast import HttpResponse, Pod, Unknown, World
 from holdfast.plugin.checks import Inspection, TimedResponses
+from holdfast.plugin.store import Complaint
 from holdfast_examples.common.binding.capabilities import require_capabilities
 from holdfast_examples.persys_cloud.binding.checks import CloudCheck, start_limit_timer_after_fault
 from holdfast_examples.persys_cloud.binding.cloud import cloud_of
@@ -168,12 +169,12 @@ def assert_only_affected_pod_unready(world: World, affected: tuple[str, str]) ->
     )
 
 
-def read_component_problems(world: World) -> Sequence[str]:
+def read_component_problems(world: World) -> Sequence[Complaint]:
     """Return the problems of all components, such as missing or unready pods."""
     states = world.installation.parts.states()
     if not states:
         return ["no component of the platform was found"]
-    problems: list[str] = []
+    problems: list[Complaint] = []
     for state in states:
         problems.extend(state.complaints())
     return problems

@@ -6,6 +6,7 @@ import re
 from dataclasses import replace
 from typing import Any
 
+from holdfast.base.explanation import Complaint
 from holdfast.discovery.namespace import Namespace
 from holdfast.discovery.workload import DeclaredWorkload, DiscoveredComponent
 from holdfast.kube import Json
@@ -68,7 +69,7 @@ def _draft_entry(namespace: Namespace, body: Json) -> DiscoveredComponent:
         "template": template,
     }
     workload = DeclaredWorkload(namespace, "Cluster", {**body, "spec": workload_spec})
-    risks: list[str] = []
+    risks: list[Complaint] = []
     server: Json = {}
     template["spec"] = {"containers": [{"name": "postgres"}]}
     if workload.pods:

@@ -7,6 +7,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
+from holdfast.base.explanation import Complaint
 from holdfast.failover.store import Store
 from holdfast.faults.base import Fault
 from holdfast.kube import Json, control_plane
@@ -52,7 +53,7 @@ class OperatorSettings(FailoverSettings):
         """Return the expected time of a failover that starts after these delays, each a name and its seconds."""
         return budgets.operator_takeover(self.ttl, self.loop_wait, *waits, ("delay", self.delay))
 
-    def blame(self, limit: float) -> list[str]:
+    def blame(self, limit: float) -> Sequence[Complaint]:
         """Return a message if failover is paused, or if the settings let it take more than `limit` seconds."""
         cause = self.takeover().describe_excess(limit)
         if self.paused:
