@@ -123,6 +123,7 @@ other_stores:
   Prometheus: {image: prometheus|victoria-metrics|vmstorage}
   a vector database: {image: qdrant|weaviate|milvus|chroma}
 
+# The patterns for servers in the cluster are in stores/postgres/hints.py.
 postgres:
   title: PostgreSQL
   port: 5432
@@ -134,35 +135,12 @@ postgres:
   dsn_keys: [dbname, sslmode]
   foreign_dsn: 'mysql:'  # the prefix of another technology's DSN that has the same keys
   client_passwords: ['PGPASSWORD', '(.*_)?(POSTGRES(QL)?|PG)_PASS(WORD)?', '(.*_)?(DB|DATABASE|DATASOURCE)_PASS(WORD)?']
-  # Matched against "<image name> <container name> <command>".
-  servers: >-
-    ^(postgres(ql)?(-\d+(-\w+)?)?|postgis|spilo(-\d+)?|timescaledb(-ha)?|pgvector|patroni|postgresql-repmgr|crunchy-postgres\S*|pg_auto_failover)\s
-  # Variables, with or without _FILE. A superuser's comes first.
-  passwords:
-    - PATRONI_SUPERUSER_PASSWORD|PGPASSWORD_SUPERUSER|POSTGRES(QL)?_POSTGRES_PASSWORD|POSTGRESQL_ADMIN_PASSWORD
-    - POSTGRES(QL)?_PASSWORD
-    - PGPASSWORD|STKEEPER_PG_SU_PASSWORD(FILE)?
-  superusers: .*(SUPERUSER|_POSTGRES_PASSWORD|ADMIN|_SU_).*
-  databases: POSTGRES_DB|POSTGRES(QL)?_DATABASE
-  without_password: {POSTGRES_HOST_AUTH_METHOD: trust, ALLOW_EMPTY_PASSWORD: "yes"}
-  # Secrets of operators that no pod of the database refers to: PGO and Percona, KubeDB, StackGres, KubeBlocks.
-  secrets: [.*-pguser-postgres, .*-pguser-.*, .*-(auth|superuser|account-postgres)]
-  # Failover manager -> a pattern in the image, the owner's kind, the variables' names or the configuration.
-  managers:
-    repmgr: repmgr
-    Stolon: stolon|STKEEPER_
-    pg_auto_failover: pg_auto_?(failover|ctl)
-    Kubegres: (?i)kubegres
-    KubeDB: kubedb
-  witnesses: ^REPMGR_NODE_TYPE=witness$
-  synchronous: NUM_SYNCHRONOUS_REPLICAS=[1-9]|synchronous_standby_names\s*=\s*'?\w
   poolers: {PgBouncer: bouncer, Pgpool: pgpool, PgCat: pgcat|pgdog, Odyssey: odyssey, Stolon's proxy: stolon-proxy}
   # HAProxy's checks of a member, and names of a proxy's port.
   checks: 'pgsql-check|(httpchk|http-check send).*/(primary|master|leader|read-write)\b'
   port_names: (tcp-)?(postgres(ql)?|pgsql|psql|pg)(-.*)?
-  # Variables that name the only user that a pooler accepts.
-  pooler_users: PGPOOL_POSTGRES_USERNAME|POSTGRESQL_USERNAME|DB_USER
 
+# The patterns for servers in the cluster are in stores/redis/hints.py.
 redis:
   title: Redis
   port: 6379
@@ -173,27 +151,6 @@ redis:
   password_alone: true
   dsn_keys: []
   client_passwords: ['(.*_)?(REDIS|VALKEY)_(PASS(WORD)?|AUTH(_TOKEN)?)']
-  servers: ^(redis|redis-stack|redis-stack-server|redis-cluster|valkey|valkey-cluster|keydb|dragonfly)\s(?!.*sentinel)
-  sentinels: ^(redis|valkey)\S*\s.*sentinel
-  passwords:
-    - (REDIS|VALKEY|KEYDB)_PASSWORD|DFLY_(requirepass|PASSWORD)|REQUIREPASS
-    - AUTH|(REDIS|VALKEY)CLI_AUTH|(REDIS|VALKEY)_(MASTER_|PRIMARY_)?PASS(WORD)?
-  # redis-ha and others have a separate Sentinel password; Bitnami reuses the servers'.
-  sentinel_passwords:
-    - SENTINELAUTH|(REDIS_|VALKEY_)?SENTINEL_PASS(WORD)?
-    - (REDIS|VALKEY)_PASSWORD
-  users: (REDIS|VALKEY)_USER(NAME)?
-  cluster: cluster-enabled[\s"']+yes|(REDIS|VALKEY)_NODES=|(REDIS|VALKEY)_CLUSTER_ENABLED=yes|SETUP_MODE=cluster|^\S*(redis|valkey)-cluster\s
-  replicas_each: (?:REDIS|VALKEY)_CLUSTER_REPLICAS="?(\d+)
-  master_name: MASTER_(?:NAME|SET|GROUP|GROUP_NAME)="?([\w.-]+)"?$|PRIMARY_SET="?([\w.-]+)"?$
-  tls: (REDIS|VALKEY)(_SENTINEL)?_TLS_ENABLED=yes|TLS_MODE=true|^\s*port\s+0\s*$
-  # Matched only against the command: scripts pass such options to redis-cli even when TLS is off.
-  tls_arguments: ^(?!.*-cli\b).*(--port[\s=]+0\b|--tls(=true)?(\s|$))
-  without_password: ^ALLOW_EMPTY_PASSWORD=yes$
-  # Names of files that only the Sentinel reads, and only the server, where both mount one ConfigMap.
-  sentinel_files: sentinel
-  server_files: ^(redis|valkey|master|primary|replica)\.conf$|^start-(node|master|primary|replica)
-  operators: {the Dragonfly operator: '(?i)dragonfly'}
   poolers: {Predixy: predixy, a proxy: redis-proxy|sentinel-proxy}
   checks: redis-check|role:master
   port_names: (tcp-)?(redis|valkey)(-.*)?

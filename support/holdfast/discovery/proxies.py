@@ -54,7 +54,7 @@ class Proxy:
         ]
 
 
-def proxies_in(workload: DeclaredWorkload, ports: Collection[int], kind: str) -> list[Proxy]:
+def _proxies_in(workload: DeclaredWorkload, ports: Collection[int], kind: str) -> list[Proxy]:
     """Return a Proxy for each Service port of the workload that forwards to a store on one of these `ports`.
 
     `kind` is the store's section in hints.yaml. Its `poolers` serve only that kind of store, unlike `any.proxies`.
@@ -136,13 +136,17 @@ def pooler_ports(workload: DeclaredWorkload, poolers: str) -> list[int]:
     return ports
 
 
-def group_by_store(
-    proxies: Sequence[Proxy], stores: Sequence[DeclaredWorkload]
+def find_proxies(
+    candidates: Sequence[DeclaredWorkload], stores: Sequence[DeclaredWorkload], ports: Collection[int], kind: str
 ) -> Mapping[DeclaredWorkload, list[Proxy]]:
-    """Group proxies by the store that they forward to, or else by the most closely related or only store.
+    """Return the poolers and proxies among `candidates` that forward to `ports`, by store. `kind` is the stores' key.
 
-    A proxy that forwards to another namespace, or out of the cluster, is left out.
+    A proxy belongs to the store that it forwards to, or else to the most closely related or only store.
+    One that forwards to another namespace, or out of the cluster, is left out.
     """
+    proxies: list[Proxy] = []
+    for workload in candidates if stores else ():
+        proxies.extend(_proxies_in(workload, ports, kind))
     groups: dict[DeclaredWorkload, list[Proxy]] = {candidate: [] for candidate in stores}
     for proxy in proxies:
         upstreams = [candidate for candidate in stores if any(leads_to(host, candidate) for host in proxy.hosts)]

@@ -203,6 +203,21 @@ class DeclaredWorkload:
                 services.append(service)
         return services
 
+    def primary_label(self) -> tuple[str, str] | None:
+        """Return the key and value of the label that marks the primary, on a pod or in a Service's selector."""
+        label_sets = [pod["metadata"].get("labels") or {} for pod in self.pods]
+        label_sets += [service["spec"]["selector"] for service in self.services]
+        for labels in label_sets:
+            for key, value in labels.items():
+                if pattern("any.leading").fullmatch(value) and is_role_label(key):
+                    return key, value
+        return None
+
+    @property
+    def release_names(self) -> list[str]:
+        """The names of the Helm release or the operator's cluster that the pods' labels give."""
+        return [value for key, value in self.labels.items() if pattern("any.release_labels").fullmatch(key)]
+
     def target(self, port: Json) -> int:
         """Return the number of the container port that a Service port forwards to."""
         by_name: dict[str, int] = {}

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import re
 
-from holdfast.discovery.hints import first_matching_name
 from holdfast.discovery.workload import DeclaredWorkload
 from holdfast.kube import Json
+from holdfast.stores.postgres import hints
 
 NAME = "pg_auto_failover"
 MONITOR = "the monitor of pg_auto_failover, which decides on failovers and keeps no application data"
@@ -21,7 +21,7 @@ def is_monitor(workload: DeclaredWorkload, server: Json) -> bool:
     if len(roles) == 1:
         return roles == {"monitor"}
     has_monitor_name = "monitor" in workload.name.split("-")
-    return has_monitor_name and workload.size == 1 and first_matching_name("postgres.managers", text) == NAME
+    return has_monitor_name and workload.size == 1 and hints.manager_in(text) == NAME
 
 
 def seems_synchronous(manifest_text: str) -> bool:

@@ -12,14 +12,13 @@ from holdfast.base.inferred import mark_inferred
 from holdfast.discovery.addresses import Address
 from holdfast.discovery.endpoints import Mentions, as_name_list, follows_a_label, services_for_writes, with_endpoints
 from holdfast.discovery.external_stores import NO_LOGIN, stores_outside
-from holdfast.discovery.hints import first_matching_name, hint, pattern
 from holdfast.discovery.namespace import Namespace
-from holdfast.discovery.proxies import Proxy, group_by_store, proxies_in
+from holdfast.discovery.proxies import Proxy, find_proxies
 from holdfast.discovery.workload import DeclaredWorkload, DiscoveredComponent, merge_workloads, most_related, port_of
 from holdfast.findings.finding import Finding
 from holdfast.findings.guesses import MANIFESTS, as_guess
 from holdfast.kube import Json
-from holdfast.stores.postgres import auto_failover, changes, host_lists, rules
+from holdfast.stores.postgres import auto_failover, changes, hints, host_lists, rules
 from holdfast.stores.postgres.manager import MANAGERS
 
 _PORT = 5432
@@ -28,7 +27,7 @@ NO_PUBLICATION_NOTE = "its database must have no publication that includes new t
 
 def find_server_container(workload: DeclaredWorkload) -> Json | None:
     """Return the workload's PostgreSQL container, or None if it has none."""
-    return workload.server(_PORT, pattern("postgres.servers"))
+    return workload.server(_PORT, hints.SERVERS)
 
 
 def resources() -> Mapping[str, str]:
@@ -59,13 +58,8 @@ def discover_databases(namespace: Namespace, workloads: Sequence[DeclaredWorkloa
     other_workloads = [workload for workload in workloads if workload not in servers]
     ports = {_PORT, *(draft.entry.get("port", _PORT) for draft in drafts)}
     mentions = Mentions(workloads)
-    proxies: list[Proxy] = []
-    if drafts:
-        for workload in other_workloads:
-            proxies.extend(proxies_in(workload, ports, "postgres"))
-    proxies_by_database = group_by_store(
-        proxies, [draft.covers[0] for draft in drafts if draft.section and draft.covers]
-    )
+    databases = [draft.covers[0] for draft in drafts if draft.section and draft.covers]
+    proxies_by_database = find_proxies(other_workloads, databases, ports, "postgres")
     for draft in drafts:
         if draft.section and draft.covers:
             yield _with_endpoints(draft, proxies_by_database[draft.covers[0]], mentions)
@@ -97,9 +91,7 @@ def _draft_unmanaged(servers: Mapping[DeclaredWorkload, Json]) -> Iterator[Disco
 
     Workloads with the same owner form one database, and a replica belongs to the primary that it refers to.
     """
-    witnesses = [
-        workload for workload, server in servers.items() if pattern("postgres.witnesses").search(workload.text(server))
-    ]
+    witnesses = [workload for workload, server in servers.items() if hints.WITNESS.search(workload.text(server))]
     for witness in witnesses:
         yield DiscoveredComponent("", witness.name, "a witness, which votes and keeps no data", {}, covers=[witness])
     monitors = [workload for workload, server in servers.items() if auto_failover.is_monitor(workload, server)]
@@ -134,7 +126,7 @@ def _draft_generic(workload: DeclaredWorkload, server: Json, *, fixed_primary: b
     port = port_of(server, _PORT)
     manager = ""
     if workload.size > 1:
-        manager = first_matching_name("postgres.managers", text)
+        manager = hints.manager_in(text)
         primary_can_move = not fixed_primary and (workload.services_for("leading") or follows_a_label(workload))
         if primary_can_move and not manager:
             manager = "an operator"
@@ -168,7 +160,7 @@ def _draft_generic(workload: DeclaredWorkload, server: Json, *, fixed_primary: b
     if workload.size == 1:
         return build_draft(workload, server, "without failover", entry, risks)
     if fixed_primary:
-        mode = "synchronous" if pattern("postgres.synchronous").search(text) else "asynchronous"
+        mode = "synchronous" if hints.SYNCHRONOUS.search(text) else "asynchronous"
         noun = "replicas" if workload.size > 2 else "replica"
         topology = mark_inferred(f"a primary with {workload.size - 1} {mode} {noun} and no failover", MANIFESTS)
         return build_draft(workload, server, topology, entry, risks)
@@ -182,7 +174,7 @@ def _seems_synchronous(manager: str, manifest_text: str) -> bool:
     """Return whether the manifests suggest that replication is synchronous."""
     if manager == auto_failover.NAME:
         return auto_failover.seems_synchronous(manifest_text)
-    return bool(pattern("postgres.synchronous").search(manifest_text))
+    return bool(hints.SYNCHRONOUS.search(manifest_text))
 
 
 def _writes_reach_replicas(database: DiscoveredComponent) -> bool:
@@ -267,10 +259,10 @@ def _with_pooler_account(draft: DiscoveredComponent, proxy: Proxy) -> Discovered
     """Return the draft entry with the application's account if the pooler accepts that but not the superuser."""
     workload = draft.covers[0]
     settings = proxy.workload.settings(proxy.workload.containers[0])
-    users = [settings[name] for name in filter(pattern("postgres.pooler_users").fullmatch, settings)]
+    users = [settings[name] for name in filter(hints.POOLER_USER_VARIABLES.fullmatch, settings)]
     if not users or draft.entry["account"].get("user") in users or not (server := find_server_container(workload)):
         return draft
-    account = _draft_account(workload, server, hint("postgres.passwords")[1:])
+    account = _draft_account(workload, server, hints.PASSWORD_VARIABLES[1:])
     if not account["secret"] or account.get("user") not in users:
         return draft
     comment = (
@@ -341,7 +333,7 @@ def entry_of(one: DeclaredWorkload, server: Json, services: Sequence[Json]) -> d
     The first of `services` is used for writes. `account.secret` is None if it could not be detected.
     """
     service_keys = one.service_entry(port_of(server, _PORT), services[:1])
-    account = _draft_account(one, server, hint("postgres.passwords"))
+    account = _draft_account(one, server, hints.PASSWORD_VARIABLES)
     return {**one.entry(server, _PORT), **service_keys, "account": account, **one.volume(server)}
 
 
@@ -352,7 +344,7 @@ def _draft_account(workload: DeclaredWorkload, server: Json, password_variables:
     if not secret and (operator_account := _find_operator_account(workload)):
         return operator_account
     settings, secrets = sources.settings, sources.secrets
-    is_passwordless = any(settings.get(name) == value for name, value in hint("postgres.without_password").items())
+    is_passwordless = any(settings.get(name) == value for name, value in hints.WITHOUT_PASSWORD.items())
 
     def key_from_environment(key: str, names: Sequence[str]) -> dict[str, str]:
         """Return a profile key with the value, or the Secret, of the first of these variables that is set."""
@@ -365,12 +357,10 @@ def _draft_account(workload: DeclaredWorkload, server: Json, password_variables:
     is_superuser = (
         ("POSTGRES_USER" in settings | secrets and not is_bitnami)  # only the official image makes it a superuser
         or user == {"user": "postgres"}
-        or pattern("postgres.superusers").fullmatch(variable)
+        or hints.SUPERUSER_VARIABLES.fullmatch(variable)
     )
     # The application's database may have a publication. A superuser can use the database `postgres` instead.
-    database_variables = (
-        [] if is_superuser else list(filter(pattern("postgres.databases").fullmatch, settings | secrets))
-    )
+    database_variables = [] if is_superuser else list(filter(hints.DATABASE_VARIABLES.fullmatch, settings | secrets))
     fallback_secret = "" if is_passwordless else None
     return {"secret": secret or fallback_secret, **user, **key_from_environment("database", database_variables)}
 
@@ -380,10 +370,8 @@ def _find_operator_account(workload: DeclaredWorkload) -> dict[str, str]:
 
     The server's pod does not refer to that Secret, so it is found by its name, which starts with the cluster's.
     """
-    prefixes = tuple(
-        f"{value}-" for key, value in workload.labels.items() if pattern("any.release_labels").fullmatch(key)
-    )
-    for name_pattern in hint("postgres.secrets"):
+    prefixes = tuple(f"{name}-" for name in workload.release_names)
+    for name_pattern in hints.OPERATOR_SECRETS:
         for name, keys in workload.around.secret_keys.items():
             if "password" in keys and re.fullmatch(name_pattern, name) and name.startswith(prefixes):
                 user_key = next((key for key in ("user", "username") if key in keys), None)

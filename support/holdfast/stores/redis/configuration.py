@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import re
 import shlex
+from collections.abc import Sequence
 from typing import Any
 
-from holdfast.discovery.hints import hint, pattern
 from holdfast.discovery.workload import DeclaredWorkload
 from holdfast.kube import Json
-from holdfast.stores.redis import startup_directives
+from holdfast.stores.redis import hints, startup_directives
 
 _SPACE = r"""[\s"']+"""  # between a directive and its value, in a file, a command or a script
 _DEFAULT_DOWN_AFTER_MS = 30000
@@ -28,7 +28,7 @@ class RedisStartupConfig:
         self._workload = workload
         self._container = container
         self._is_sentinel = sentinel
-        ignored_files = pattern("redis.server_files" if sentinel else "redis.sentinel_files")
+        ignored_files = hints.SERVER_FILES if sentinel else hints.SENTINEL_FILES
         self._sources = workload.sources(container)
         self._text = _CONFIG_SET_APPENDONLY.sub("", workload.text(container, ignored_files))
         self._directives = startup_directives.directives(self._sources)
@@ -152,7 +152,7 @@ class RedisStartupConfig:
     def master_name(self) -> str:
         """The name under which this Sentinel monitors the master, or "" if the manifests do not show it."""
         directive = r"sentinel (?:monitor|down-after-milliseconds|failover-timeout|parallel-syncs) ([\w.-]+) "
-        return self.last_match(directive) or self.last_match(hint("redis.master_name"))
+        return self.last_match(directive) or self.last_match(hints.MASTER_NAME)
 
     @property
     def quorum(self) -> int:
@@ -174,7 +174,7 @@ class RedisStartupConfig:
     @property
     def allows_empty_password(self) -> bool:
         """Whether the manifests say explicitly that no password is required."""
-        return bool(pattern("redis.without_password").search(self._text))
+        return bool(hints.WITHOUT_PASSWORD.search(self._text))
 
     def login(self) -> dict[str, Any]:
         """Return the profile's `password`, `user` and `tls` values for this container, without the empty ones."""
@@ -187,7 +187,9 @@ class RedisStartupConfig:
         For a server, the last resort is the only password in a mounted Secret.
         """
         sources = self._sources
-        variable_patterns = hint("redis.sentinel_passwords" if self._is_sentinel else "redis.passwords")
+        variable_patterns: Sequence[str] = (
+            hints.SENTINEL_PASSWORD_VARIABLES if self._is_sentinel else hints.PASSWORD_VARIABLES
+        )
         if self._is_sentinel and "auth-pass" in self._text and "requirepass" not in self._text:
             variable_patterns = variable_patterns[:1]  # the Sentinel has the servers' password only to log in to them
         requirepass = re.search(r"--requirepass[ =](\"?\$\(cat [^)]*|\S+)", sources.command)
@@ -200,7 +202,7 @@ class RedisStartupConfig:
 
     def _find_user(self) -> str:
         """Return the ACL user from a server's environment. It is empty for the default user and for Sentinels."""
-        users = [value for name, value in self._sources.settings.items() if pattern("redis.users").fullmatch(name)]
+        users = [value for name, value in self._sources.settings.items() if hints.USER_VARIABLES.fullmatch(name)]
         if self._is_sentinel or not users or users[0] == "default":
             return ""
         return users[0]
@@ -245,8 +247,8 @@ class RedisStartupConfig:
 
         The server's certificate doubles as the client certificate, because the server is known to accept it.
         """
-        has_tls_arguments = pattern("redis.tls_arguments").search(self._sources.command.replace("\\\n", " "))
-        if not has_tls_arguments and not pattern("redis.tls").search(self._text):
+        has_tls_arguments = hints.TLS_ARGUMENTS.search(self._sources.command.replace("\\\n", " "))
+        if not has_tls_arguments and not hints.TLS.search(self._text):
             return False
         files = [
             self.last_match(rf"tls-{kind}-file{_SPACE}(/[^\s\"']+)|TLS_{kind.upper()}(?:_FILE)?=(/\S+)")

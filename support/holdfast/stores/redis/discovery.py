@@ -10,13 +10,12 @@ from holdfast.base.explanation import Complaint
 from holdfast.discovery.addresses import Address
 from holdfast.discovery.endpoints import Mentions, as_name_list, follows_a_label, services_for_writes, with_endpoints
 from holdfast.discovery.external_stores import NO_LOGIN, stores_outside
-from holdfast.discovery.hints import first_matching_name, hint, pattern
 from holdfast.discovery.namespace import Namespace
-from holdfast.discovery.proxies import Proxy, group_by_store, proxies_in
+from holdfast.discovery.proxies import Proxy, find_proxies
 from holdfast.discovery.workload import DeclaredWorkload, DiscoveredComponent, merge_workloads, most_related, port_of
 from holdfast.findings.guesses import as_guess
 from holdfast.kube import Json
-from holdfast.stores.redis import rules
+from holdfast.stores.redis import hints, rules
 from holdfast.stores.redis.configuration import RedisStartupConfig
 from holdfast.stores.redis.section import SENTINELS, SentinelSection
 
@@ -44,11 +43,8 @@ def discover_redis(namespace: Namespace, workloads: Sequence[DeclaredWorkload]) 
 
     sentinels = _assign_sentinels(workloads, list(stores))
     ports = {_PORT, *(port_of(server, _PORT) for server in stores.values())}
-    proxies: list[Proxy] = []
-    for workload in workloads:
-        if stores and workload not in servers:
-            proxies.extend(proxies_in(workload, ports, "redis"))
-    proxies_by_store = group_by_store(proxies, list(stores))
+    other_workloads = [workload for workload in workloads if workload not in servers]
+    proxies_by_store = find_proxies(other_workloads, list(stores), ports, "redis")
     mentions = Mentions(workloads)
     for store, server in stores.items():
         if store in sentinels:
@@ -98,18 +94,18 @@ def _add_application_login(result: DiscoveredComponent, address: Address) -> Dis
 
 def _find_server_container(workload: DeclaredWorkload) -> Json | None:
     """Return the container that runs a Redis server, or None if the workload has none."""
-    return workload.server(_PORT, pattern("redis.servers"), other=_SENTINEL_PORT)
+    return workload.server(_PORT, hints.SERVERS, other=_SENTINEL_PORT)
 
 
 def _find_sentinel_container(workload: DeclaredWorkload) -> Json | None:
     """Return the container that runs a Sentinel, or None if the workload has none."""
-    return workload.server(_SENTINEL_PORT, pattern("redis.sentinels"), other=_PORT)
+    return workload.server(_SENTINEL_PORT, hints.SENTINELS, other=_PORT)
 
 
 def _is_cluster_mode(workload: DeclaredWorkload, server: Json) -> bool:
     """Return whether the server's container exposes the cluster bus port or is configured for Redis Cluster."""
     ports = [port["containerPort"] for port in server.get("ports", [])]
-    return _CLUSTER_BUS_PORT in ports or bool(pattern("redis.cluster").search(workload.text(server)))
+    return _CLUSTER_BUS_PORT in ports or bool(hints.CLUSTER_MODE.search(workload.text(server)))
 
 
 def _group_into_stores(
@@ -188,7 +184,7 @@ def _discover_without_sentinels(workload: DeclaredWorkload, server: Json) -> Dis
     configuration = RedisStartupConfig(workload, server)
     no_failover = rules.NO_FAILOVER_FINDING
     if _is_cluster_mode(workload, server):
-        if configuration.last_match(hint("redis.replicas_each")) == "0":
+        if configuration.last_match(hints.REPLICAS_PER_SHARD) == "0":
             summary = f"a Redis Cluster of {workload.size} masters without replicas"
             return _build_result(workload, server, summary, {"cluster": {"shards": workload.size}}, [no_failover])
         summary = f"a Redis Cluster of {workload.size} servers, with built-in failover"
@@ -200,7 +196,8 @@ def _discover_without_sentinels(workload: DeclaredWorkload, server: Json) -> Dis
     selectors = [service["spec"]["selector"] for service in workload.services_for("leading")]
     selects_moving_label = any(not selector.items() <= workload.labels.items() for selector in selectors)
     if selects_moving_label or follows_a_label(workload):
-        operator = first_matching_name("redis.operators", f"{workload.owner} {server.get('image')}") or "an operator"
+        is_dragonfly = "dragonfly" in f"{workload.owner} {server.get('image')}".lower()
+        operator = "the Dragonfly operator" if is_dragonfly else "an operator"
         summary = f"{_describe_size(workload)}, with failover by {operator}"
         return _build_result(workload, server, summary, {"failover_by": operator}, [])
 

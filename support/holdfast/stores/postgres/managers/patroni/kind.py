@@ -8,7 +8,6 @@ from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from typing import Any
 
-from holdfast.discovery.hints import is_role_label, pattern
 from holdfast.discovery.namespace import Namespace
 from holdfast.discovery.workload import DeclaredWorkload, DiscoveredComponent, merge_workloads
 from holdfast.faults.scripts import Processes
@@ -105,13 +104,8 @@ def _parse_config(config_object: Json) -> Mapping[str, Any]:
 
 def _find_role_label(workload: DeclaredWorkload) -> dict[str, str]:
     """Return the profile keys for the role label and its value on the primary, or an empty dict if none is found."""
-    label_sets = [pod["metadata"].get("labels") or {} for pod in workload.pods]
-    label_sets += [service["spec"]["selector"] for service in workload.services]
-    for labels in label_sets:
-        for key, value in labels.items():
-            if pattern("any.leading").fullmatch(value) and is_role_label(key):
-                return {"role_label": key, "leader": value}
-    return {}
+    label = workload.primary_label()
+    return {"role_label": label[0], "leader": label[1]} if label else {}
 
 
 def _discover(_: Namespace, servers: Mapping[DeclaredWorkload, Json]) -> Iterator[DiscoveredComponent]:
