@@ -27,12 +27,12 @@ if TYPE_CHECKING:
     from holdfast.base.waiting import Deadline, eventually, throughout
     from holdfast.clients.http import HttpRequest, HttpResponse
     from holdfast.clients.sql import SqlClient, SqlError
+    from holdfast.facts.attach import attach_table, attach_text
+    from holdfast.facts.redaction import mask_secrets
     from holdfast.faults.pods import PodDeleted
     from holdfast.kube.client import Cluster
     from holdfast.kube.errors import ApiError, NotFound
     from holdfast.observer.run import ObserverError
-    from holdfast.report.attach import attach_table, attach_text
-    from holdfast.report.redaction import mask_secrets
     from holdfast.runner.grammar import given, then, when
     from holdfast.runner.vocabulary import Duration
     from holdfast.scenario.fault_control import ScenarioFaults
@@ -111,14 +111,14 @@ _DEFINITIONS = {
     "Unknown": "base.errors:Unknown",
     "Workload": "scenario.platform.workloads:Workload",
     "World": "scenario.world:World",
-    "attach_table": "report.attach:attach_table",
-    "attach_text": "report.attach:attach_text",
+    "attach_table": "facts.attach:attach_table",
+    "attach_text": "facts.attach:attach_text",
     "eventually": "base.waiting:eventually",
     "expect": "base.expect:expect",
     "format_value": "base.english:format_value",
     "given": "runner.grammar:given",
     "inject": "scenario.incident:inject_workload_fault",
-    "mask_secrets": "report.redaction:mask_secrets",
+    "mask_secrets": "facts.redaction:mask_secrets",
     "then": "runner.grammar:then",
     "throughout": "base.waiting:throughout",
     "when": "runner.grammar:when",

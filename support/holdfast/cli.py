@@ -18,8 +18,9 @@ from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.loading import gc_paused
 from holdfast.base.paths import workspace_dir
 from holdfast.base.progress import ProgressReporter
+from holdfast.facts import folders
 from holdfast.programs.commands import CommandFailed
-from holdfast.report import folders, run_record
+from holdfast.report import run_record
 
 DESCRIPTION = (
     "Breaks your Kubernetes platform on purpose and tells you in plain English what your customers would have noticed."

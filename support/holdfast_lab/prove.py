@@ -21,8 +21,8 @@ from holdfast.base.shortening import FULL_MESSAGE_ATTACHMENT
 from holdfast.clusters import choice
 from holdfast.clusters.existing import EXISTING
 from holdfast.commands.test import run
+from holdfast.facts import folders
 from holdfast.profiles import load_profile
-from holdfast.report import folders
 from holdfast.report.proofs import store_proof
 from holdfast.report.stored_explanation import explanation_in
 from holdfast.report.verdict import parse_result

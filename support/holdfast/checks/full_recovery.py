@@ -15,8 +15,8 @@ from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
 from holdfast.checks import cold_start
 from holdfast.checks.lost_pods import lost_pods
 from holdfast.checks.workloads import hung_pod, liveness, replacement
+from holdfast.facts.inferences import attach_inference
 from holdfast.failover.base_store import BaseStore
-from holdfast.report.inferences import attach_inference
 from holdfast.scenario.incident import Incident
 from holdfast.scenario.injection import injector as fault_injection
 from holdfast.scenario.platform.workloads import Pod, Workload, have_all_pods_ready

@@ -11,9 +11,9 @@ from holdfast.base.errors import Unknown
 from holdfast.base.progress import ProgressReporter
 from holdfast.checks.served import RequestStatistics
 from holdfast.clusters import load_generator
+from holdfast.facts.attach import attach_table
 from holdfast.faults.load import LoadSpikeFault
 from holdfast.observer.load import LoadResult, LoadRun
-from holdfast.report.attach import attach_table
 from holdfast.scenario.injection.injector import injector
 from holdfast.scenario.traffic.response_times import NORMAL, summarise_response_times
 from holdfast.scenario.world import World

@@ -21,13 +21,13 @@ from holdfast.clients.reachability import (
     try_targets,
     try_tcp_connects,
 )
+from holdfast.facts.attach import attach_text
+from holdfast.facts.caveats import attach_caveat
 from holdfast.kube import ApiError
 from holdfast.observer import install
 from holdfast.observer.probe_pods import CONTAINER, ProbePod, ProbePods
 from holdfast.profiles.stores import Server
 from holdfast.profiles.workload import WorkloadSection
-from holdfast.report.attach import attach_text
-from holdfast.report.caveats import attach_caveat
 from holdfast.scenario.inspections.results import TimedResponses
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import Pod

@@ -11,9 +11,9 @@ from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Deadline
 from holdfast.checks.dependencies import used_store
 from holdfast.checks.web.visitors import PATIENT, PageTraffic
+from holdfast.facts.attach import attach_table
+from holdfast.facts.caveats import attach_caveat
 from holdfast.faults import means
-from holdfast.report.attach import attach_table
-from holdfast.report.caveats import attach_caveat
 from holdfast.scenario.incident import incident_of, inject_workload_fault
 from holdfast.scenario.injection import disturbances
 from holdfast.scenario.injection.disturbances import CutFrom

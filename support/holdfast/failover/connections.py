@@ -7,11 +7,11 @@ from collections.abc import Sequence
 from holdfast.base.errors import Unknown, unsafe_target
 from holdfast.base.explanation import Advice, Explanation
 from holdfast.clients.sql import SqlError
+from holdfast.facts.caveats import attach_caveat
 from holdfast.findings.finding import Finding, Rule
 from holdfast.observer.agent.connection_errors import exhausted_setting
 from holdfast.observer.agent.pace import FEWEST_CONNECTIONS_FOR_EXTRAS
 from holdfast.observer.observer import ObserverError, RespError
-from holdfast.report.caveats import attach_caveat
 from holdfast.scenario.judging.blame import suggested_fixes
 from holdfast.scenario.platform.store_abilities import ConnectionLimit, ReportsConnectionLimits
 from holdfast.scenario.platform.workloads import Workload

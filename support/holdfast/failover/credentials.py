@@ -7,11 +7,11 @@ from collections.abc import Iterable, Mapping
 
 from holdfast.base.errors import Unknown
 from holdfast.base.explanation import Explanation
+from holdfast.facts.redaction import REDACTOR
 from holdfast.kube import Json, NotFound
 from holdfast.kube.locality import is_in_cluster
 from holdfast.profiles.external import External
 from holdfast.profiles.tls import ClientTls
-from holdfast.report.redaction import REDACTOR
 from holdfast.scenario.platform.workloads import InstallationView, Workload
 
 _VARIABLE_PREFIX = "env:"

@@ -13,12 +13,12 @@ from holdfast.base.errors import Broken, Skipped, Unknown, explanation_of
 from holdfast.base.expect import expect
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Deadline, eventually
+from holdfast.facts.attach import attach_table
+from holdfast.facts.outages import PublishedOutage
 from holdfast.failover import ledger
 from holdfast.failover.base_store import find_any_store
 from holdfast.failover.failover import Failover
 from holdfast.observer.run import ObserverError
-from holdfast.report.attach import attach_table
-from holdfast.report.outages import PublishedOutage
 from holdfast.scenario.incident import Incident, incident_of
 from holdfast.scenario.inspections.comparison import Comparison, has_no_differences
 from holdfast.scenario.judging.blame import record_causes

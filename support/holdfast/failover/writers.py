@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping, Sequence
 from typing import Self
 
+from holdfast.facts.caveats import attach_caveat
 from holdfast.failover.base_store import BaseStore, unmeasured_endpoints
 from holdfast.failover.primary_service import PrimaryService
 from holdfast.kube import ApiError
 from holdfast.observer.plan import MAX_PROBE_RUN_S, ProbePlan, ProbeSpec, Spec
 from holdfast.profiles.endpoints import WriteEndpoint
-from holdfast.report.caveats import attach_caveat
 from holdfast.scenario.traffic import Writers
 from holdfast.scenario.traffic.spec import WritersSpec
 

@@ -16,6 +16,8 @@ from holdfast.base.explanation import Detail, Explanation
 from holdfast.base.public_text import PUBLIC_TEXT
 from holdfast.base.terminal import activity
 from holdfast.clients.http import UNVERIFIED_REMEDY
+from holdfast.facts.caveats import attach_caveat
+from holdfast.facts.redaction import REDACTOR, redact
 from holdfast.journeys import script
 from holdfast.journeys.readiness import await_website
 from holdfast.journeys.script import IdAllocator, Script, Step
@@ -27,8 +29,6 @@ from holdfast.observer.agent.journeys.sign_in import Grant, apply_grant, session
 from holdfast.observer.agent.web import TOO_MANY_REQUESTS
 from holdfast.observer.run import ObserverError
 from holdfast.profiles.actions import Action
-from holdfast.report.caveats import attach_caveat
-from holdfast.report.redaction import REDACTOR, redact
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.traffic import Traffic
 from holdfast.verdicts.attempts import Attempt

@@ -8,6 +8,8 @@ from functools import partial
 
 from holdfast.base.errors import Broken, Unknown
 from holdfast.base.waiting import SYSTEM_CLOCK
+from holdfast.facts.attach import attach_table
+from holdfast.facts.caveats import attach_caveat
 from holdfast.journeys.customer import Customer, describe_request, explain_wrong_answer
 from holdfast.journeys.keys import ReusableKeys, reads_back_by_id
 from holdfast.journeys.records import Records, count_outcomes, describe_leftover_records
@@ -15,8 +17,6 @@ from holdfast.journeys.removal import RecordRemoval, SentWrite
 from holdfast.journeys.script import Script, Step
 from holdfast.observer.agent.journeys.performer import ActionResult
 from holdfast.observer.leftovers import LeftoverCounter
-from holdfast.report.attach import attach_table
-from holdfast.report.caveats import attach_caveat
 
 
 def perform(customer: Customer, script: Script, sentence: str) -> ActionResult:

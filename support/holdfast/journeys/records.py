@@ -15,6 +15,7 @@ from holdfast.base.errors import Broken, Unknown, explanation_of
 from holdfast.base.explanation import Detail, Explanation
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import eventually
+from holdfast.facts.caveats import attach_caveat
 from holdfast.journeys import duplicates, script
 from holdfast.journeys.customer import Customer, Session, describe_website, explain_wrong_answer, got_no_response
 from holdfast.journeys.script import Script, Step, WritingAction
@@ -22,7 +23,6 @@ from holdfast.observer.agent.journeys.performer import ActionResult
 from holdfast.observer.agent.web import TOO_MANY_REQUESTS
 from holdfast.observer.leftovers import Leftover, LeftoverCounter
 from holdfast.profiles.actions import placeholders
-from holdfast.report.caveats import attach_caveat
 
 VISIBILITY_TIMEOUT_S = 10.0  # how soon a confirmed write must be visible, unless its read-back action waits longer
 _READ_CONCURRENCY = 8  # low, because reading back must not be a load test

@@ -16,6 +16,7 @@ from holdfast.base.english import counted
 from holdfast.base.errors import Broken, Unknown, explanation_of
 from holdfast.base.explanation import Detail, Explanation
 from holdfast.base.waiting import SYSTEM_CLOCK
+from holdfast.facts.caveats import attach_caveat
 from holdfast.journeys import loss_detection, script, unique_ids
 from holdfast.journeys.customer import Customer, Session, describe_website, explain_wrong_answer
 from holdfast.journeys.data_loss_window import has_team_change
@@ -35,7 +36,6 @@ from holdfast.observer.leftovers import LeftoverCounter
 from holdfast.observer.plan import MAX_PROBE_RUN_S, JourneyProbe, ProbePlan
 from holdfast.profiles.actions import Action
 from holdfast.profiles.website import Journey
-from holdfast.report.caveats import attach_caveat
 from holdfast.scenario.guards.safety import require_free_space_in_stores
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.traffic import OUTSIDE, THROUGH, Traffic

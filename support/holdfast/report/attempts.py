@@ -11,7 +11,7 @@ from typing import Any
 from allure_commons.utils import md5
 
 from holdfast.base.explanation import BEFORE, Detail, Explanation
-from holdfast.report.folders import results_dir
+from holdfast.facts.folders import results_dir
 from holdfast.report.labels import history_id_of
 from holdfast.report.stored_explanation import explanation_in
 from holdfast.report.verdict import RED, read_raw_results

@@ -15,9 +15,10 @@ from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.interrupts import CALLER_VARIABLE
 from holdfast.base.os_errors import refusal_for
 from holdfast.base.terminal import write
-from holdfast.report import folders, result_files, run_record
+from holdfast.facts import folders
+from holdfast.facts.commands import read_commands
+from holdfast.report import result_files, run_record
 from holdfast.report.attempts import read_failed_results
-from holdfast.report.commands import read_commands
 from holdfast.report.dead_workers import report_run_failure
 from holdfast.report.run_record import RunRecord
 

@@ -9,10 +9,10 @@ from dataclasses import dataclass, field
 from itertools import groupby
 
 from holdfast.base.catalogue import DocumentItem
-from holdfast.report.folders import format_run_date
+from holdfast.facts.folders import format_run_date
+from holdfast.facts.redaction import redact
 from holdfast.report.model import promise_verdict
 from holdfast.report.proofs import Proof
-from holdfast.report.redaction import redact
 from holdfast.report.scripts import ScriptResult, script_results
 from holdfast.report.verdict import PromiseResults, verdict_label
 

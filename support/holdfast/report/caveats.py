@@ -7,21 +7,16 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from holdfast.report.attach import attach_json, read_attached
-from holdfast.report.left_records import read_left_notices
+from holdfast.facts.attach import read_attached
+from holdfast.facts.caveats import CAVEAT_ATTACHMENT
+from holdfast.facts.caveats import attach_caveat as attach_caveat
+from holdfast.facts.left_records import read_left_notices
 from holdfast.report.verdict import read_raw_results
-
-_ATTACHMENT_NAME = "Caveat"
-
-
-def attach_caveat(sentence: str) -> None:
-    """Add a note to the report about a limitation of this result, such as something that was not tested."""
-    attach_json(_ATTACHMENT_NAME, sentence)
 
 
 def read_caveats(results: Path) -> list[str]:
     """Return the caveats of a run, without duplicates. Notices about leftover test data come first."""
     caveats = read_left_notices(results)
     for result in read_raw_results(results):
-        caveats += read_attached(result, results, _ATTACHMENT_NAME)
+        caveats += read_attached(result, results, CAVEAT_ATTACHMENT)
     return list(dict.fromkeys(caveats))

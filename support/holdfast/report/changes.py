@@ -17,15 +17,10 @@ from typing import Any
 from holdfast.base.files import write_atomically
 from holdfast.base.locks import exclusive_lock
 from holdfast.base.progress import ProgressReporter
+from holdfast.facts.folders import reports_dir
+from holdfast.facts.outages import PublishedOutage, format_outage_duration
 from holdfast.migrations.outcomes import convert_outcome
-from holdfast.report.folders import reports_dir
-from holdfast.report.outages import (
-    FaultOutage,
-    PublishedOutage,
-    format_outage_duration,
-    format_utc_date,
-    read_fault_outages,
-)
+from holdfast.report.outages import FaultOutage, format_utc_date, read_fault_outages
 from holdfast.report.verdict import ScenarioResult, read_results
 
 FILE = "outcomes.json"

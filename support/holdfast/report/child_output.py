@@ -9,8 +9,8 @@ from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from typing import Literal
 
+from holdfast.facts.redaction import redact
 from holdfast.report.console import RedactingStream
-from holdfast.report.redaction import redact
 
 _DRAIN_TIMEOUT_S = 2.0  # a background process that a hook has left running keeps the pipe open for ever
 

@@ -10,7 +10,7 @@ from typing import Any, TextIO
 from holdfast.base.errors import Broken, ExplainedError, full_explanation_of
 from holdfast.base.explanation import Explanation
 from holdfast.base.plain_text import parse_message
-from holdfast.report.redaction import redact, replace_control_characters
+from holdfast.facts.redaction import redact, replace_control_characters
 from holdfast.report.stored_explanation import redact_explanation
 
 

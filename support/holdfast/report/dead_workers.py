@@ -9,7 +9,7 @@ from typing import Any
 
 import allure_commons
 
-from holdfast.report.folders import results_dir
+from holdfast.facts.folders import results_dir
 from holdfast.report.labels import RUN_ERROR_NAME
 from holdfast.report.listener import HoldfastListener, RedactingLogger
 from holdfast.report.outcome import BROKEN, AllureOutcome

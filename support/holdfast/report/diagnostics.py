@@ -11,10 +11,10 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime
 
+from holdfast.facts.attach import Attachment, table_attachment
+from holdfast.facts.redaction import redact
+from holdfast.facts.stored_secrets import OutputMasker, log_masker
 from holdfast.kube import ApiError, Cluster, Json, NotFound
-from holdfast.report.attach import Attachment, table_attachment
-from holdfast.report.redaction import redact
-from holdfast.report.stored_secrets import OutputMasker, log_masker
 
 _MAX_LOG_LINES = 300  # per container; a Patroni failover writes about 100
 _MAX_LOG_BYTES = 40_000  # for containers that write long lines

@@ -9,7 +9,7 @@ from importlib.metadata import version
 from pathlib import Path
 
 from holdfast.base.files import write_atomically
-from holdfast.report.redaction import redact_tree
+from holdfast.facts.redaction import redact_tree
 
 # Property names. Stored results are read by them.
 IMAGES_PROPERTY_PREFIX = "Images of "  # followed by the id of a target

@@ -12,9 +12,8 @@ from typing import Any
 
 from holdfast.base.paths import package_dir, workspace_dir
 from holdfast.base.public_text import PUBLIC_TEXT, is_ordinary_word
-from holdfast.report.folders import results_dir
-from holdfast.report.labels import description_of, labels_of, name_of, parameters_of, stable_text_of, title_path_of
-from holdfast.report.redaction import (
+from holdfast.facts.folders import results_dir
+from holdfast.facts.redaction import (
     find_credentials,
     is_credential_name,
     mask_secrets,
@@ -22,6 +21,7 @@ from holdfast.report.redaction import (
     redact_bytes,
     redact_tree,
 )
+from holdfast.report.labels import description_of, labels_of, name_of, parameters_of, stable_text_of, title_path_of
 
 # Fields of a result that only programs fill. A password such as "12345" could match an id by chance.
 _GENERATED_FIELDS = ("uuid", "historyId", "testCaseId", "children", "status", "source", "type")

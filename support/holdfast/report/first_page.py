@@ -10,16 +10,17 @@ from collections.abc import Callable, Iterator, Sequence
 from datetime import UTC, datetime
 
 from holdfast.base.terminal import format_elapsed
+from holdfast.facts.metrics import LatencyStats, RunUsage
+from holdfast.facts.outages import format_outage_duration
 from holdfast.report.changes import RunComparison
 from holdfast.report.issues import shortened, shown_issues
-from holdfast.report.metrics import LatencyStats, RunUsage
 from holdfast.report.model import (
     VERDICT_SYMBOLS,
     PromiseReport,
     PromiseVerdict,
     RunReport,
 )
-from holdfast.report.outages import format_outage_duration, format_utc_date
+from holdfast.report.outages import format_utc_date
 from holdfast.report.page import fault_impact, measurements
 from holdfast.report.page.issue_cards import render_cards, render_overview
 from holdfast.report.page.markup import (

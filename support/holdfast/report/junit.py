@@ -15,9 +15,9 @@ from pathlib import Path
 from typing import Any
 from xml.etree.ElementTree import Element, ElementTree, SubElement, indent
 
-from holdfast.report.folders import JUNIT_FILE
+from holdfast.facts.folders import JUNIT_FILE
+from holdfast.facts.redaction import redact, replace_control_characters
 from holdfast.report.labels import RUN_ERROR_NAME, RUN_ERRORS_GROUP
-from holdfast.report.redaction import redact, replace_control_characters
 from holdfast.report.stored_explanation import explanation_in
 
 FILE = JUNIT_FILE

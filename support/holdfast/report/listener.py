@@ -24,6 +24,10 @@ from holdfast.base.errors import Refusal, full_messages_of
 from holdfast.base.explanation import Advice, Explanation
 from holdfast.base.files import write_atomically
 from holdfast.base.shortening import FULL_MESSAGE_ATTACHMENT
+from holdfast.facts.caveats import attach_caveat
+from holdfast.facts.folders import results_dir
+from holdfast.facts.redaction import redact, redact_bytes
+from holdfast.facts.restores import restores_of
 from holdfast.report.allure_view import CATEGORY_LABEL
 from holdfast.report.attempts import (
     CONFIG_DIGEST_LABEL,
@@ -33,9 +37,7 @@ from holdfast.report.attempts import (
     read_failed_results,
     unstable_message,
 )
-from holdfast.report.caveats import attach_caveat
 from holdfast.report.feature_text import redact_result
-from holdfast.report.folders import results_dir
 from holdfast.report.labels import (
     REQUIREMENT_LABEL,
     RUN_ERRORS_GROUP,
@@ -66,8 +68,6 @@ from holdfast.report.outcome import (
     with_advice,
     with_diagnosis,
 )
-from holdfast.report.redaction import redact, redact_bytes
-from holdfast.report.restores import restores_of
 from holdfast.report.stored_explanation import explanation_in, explanation_in_details, status_details
 from holdfast.report.verdict import PROMISE_PARAMETER, RED, RERUN_COMMAND_LABEL
 

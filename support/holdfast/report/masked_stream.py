@@ -6,7 +6,7 @@ from typing import Any
 
 from behave.formatter.base import StreamOpener
 
-from holdfast.report.redaction import REDACTOR
+from holdfast.facts.redaction import REDACTOR
 
 
 class MaskedStream:

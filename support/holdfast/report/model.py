@@ -10,15 +10,16 @@ from pathlib import Path
 from typing import Literal, get_args
 
 from holdfast.base.catalogue import Promise, promises
+from holdfast.facts.commands import CommandRecord, read_commands
+from holdfast.facts.inferences import Inference, read_inferences
+from holdfast.facts.requests import RequestFigures, requests_of
+from holdfast.facts.restores import RestoreMeasurement, restores_of
+from holdfast.facts.timeline import FaultTimeline
+from holdfast.facts.writes import WriteCounts, has_inconclusive_read_back, writes_of
 from holdfast.report.caveats import read_caveats
-from holdfast.report.commands import CommandRecord, read_commands
 from holdfast.report.environment import FULL_RUN_COMMAND_PROPERTY, IMAGES_PROPERTY_PREFIX, read_environment
-from holdfast.report.inferences import Inference, read_inferences
 from holdfast.report.outages import FaultOutage, describe_faults, fault_outages_of, format_utc_date
-from holdfast.report.requests import RequestFigures, requests_of
-from holdfast.report.restores import RestoreMeasurement, restores_of
 from holdfast.report.subjects import ReportTarget
-from holdfast.report.timeline.model import FaultTimeline
 from holdfast.report.timeline.storage import charts_of, timeline_of
 from holdfast.report.verdict import (
     PromiseResults,
@@ -31,7 +32,6 @@ from holdfast.report.verdict import (
     tally,
     verdict_label,
 )
-from holdfast.report.writes import WriteCounts, has_inconclusive_read_back, writes_of
 from holdfast.verdicts.restore import format_time_span
 
 # "skipped": selected, but skipped for a reason. "not run": not selected, or no scenario exists.

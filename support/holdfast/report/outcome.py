@@ -34,8 +34,8 @@ from holdfast.base.explanation import (
 )
 from holdfast.base.plain_text import as_explanation, parse_message
 from holdfast.base.shortening import merge_complaints
+from holdfast.facts.redaction import redact
 from holdfast.report.advice import add_advice
-from holdfast.report.redaction import redact
 
 PASSED, FAILED, BROKEN, SKIPPED = "passed", "failed", "broken", "skipped"
 

@@ -9,8 +9,8 @@ from datetime import UTC, datetime
 from pathlib import Path
 
 from holdfast.base.progress import ProgressReporter
-from holdfast.report.folders import reports_dir
-from holdfast.report.redaction import redact
+from holdfast.facts.folders import reports_dir
+from holdfast.facts.redaction import redact
 
 
 @dataclass(frozen=True, slots=True)

@@ -21,7 +21,7 @@ from typing import IO
 
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.locks import exclusive_lock
-from holdfast.report import folders
+from holdfast.facts import folders
 
 UNFINISHED = "The run has not finished: it is still in progress, has crashed, or was killed."
 _FILE = "run.json"
@@ -106,7 +106,7 @@ class RunRecord:
 
     def end_without_results(self, reason: str) -> None:
         """End a run that has checked nothing, and publish the reason in place of results."""
-        from holdfast.report.redaction import redact
+        from holdfast.facts.redaction import redact
 
         self.has_ended = True
         if self.folder and self.folder in self._locked and not folders.has_results(self.folder):

@@ -16,7 +16,7 @@ from holdfast.base.explanation import Advice, CitedFinding, Detail, Explanation,
 from holdfast.base.plain_text import parse_message
 from holdfast.base.public_text import PUBLIC_TEXT
 from holdfast.base.timeline import TimelineEntry
-from holdfast.report.redaction import redact
+from holdfast.facts.redaction import redact
 
 
 @attr.s

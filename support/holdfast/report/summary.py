@@ -9,6 +9,8 @@ from collections.abc import Iterator, Sequence
 import httpx
 
 from holdfast.base.explanation import CHANGE, LOOK_AT
+from holdfast.facts.outages import describe_outage
+from holdfast.facts.redaction import redact, replace_control_characters
 from holdfast.report.changes import ResultChange
 from holdfast.report.issues import Issue, shown_issues
 from holdfast.report.model import (
@@ -19,8 +21,6 @@ from holdfast.report.model import (
     restore_rows,
     verdict_with_symbol,
 )
-from holdfast.report.outages import describe_outage
-from holdfast.report.redaction import redact, replace_control_characters
 from holdfast.report.scripts import scripts_of_run
 from holdfast.report.verdict import STATUS_LABELS, ScenarioResult
 from holdfast.report.watch_figures import FIGURE_NAMES, watch_rows

@@ -2,16 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
 from pathlib import Path
 
-from holdfast.report.attach import attach_json, read_attached
+from holdfast.facts.attach import read_attached
+from holdfast.facts.change_summary import SUMMARY_ATTACHMENT
+from holdfast.facts.outages import format_outage_duration
 from holdfast.report.model import RunReport, ScenarioReport, describe_lost_writes
-from holdfast.report.outages import format_outage_duration
 from holdfast.report.verdict import read_raw_results, verdict_label
 
 FIGURE_NAMES = ("Verdict", "Downtime", "Failed requests", "Latency", "Confirmed writes")
-_SUMMARY_ATTACHMENT = "What changed, in short"
 
 
 def watch_figures(run: RunReport) -> dict[str, dict[str, str]]:
@@ -35,16 +34,11 @@ def watch_rows(run: RunReport) -> list[list[str]]:
     return [[title, *figures.values()] for title, figures in watch_figures(run).items()]
 
 
-def attach_change_summary(lines: Sequence[str]) -> None:
-    """Attach the summary of what has changed in the cluster."""
-    attach_json(_SUMMARY_ATTACHMENT, lines)
-
-
 def read_change_summary(results: Path) -> list[str]:
     """Return the lines of a run's summaries. Its scenarios have seen the same changes, so each line comes once."""
     lines: list[str] = []
     for result in read_raw_results(results):
-        for summary in read_attached(result, results, _SUMMARY_ATTACHMENT):
+        for summary in read_attached(result, results, SUMMARY_ATTACHMENT):
             lines += summary
     return list(dict.fromkeys(lines))
 

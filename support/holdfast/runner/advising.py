@@ -14,9 +14,9 @@ from holdfast.base.interrupts import is_stopping
 from holdfast.base.paths import is_user_feature
 from holdfast.checks.advice import Assessment, logs_to_read
 from holdfast.checks.web.observer_blocked import ObserverBlocked
+from holdfast.facts.attach import attach_text
 from holdfast.findings.commands import holdfast_test
 from holdfast.findings.finding import Finding
-from holdfast.report.attach import attach_text
 from holdfast.report.attempts import settings_at_last_failure
 from holdfast.report.labels import promise_of
 from holdfast.report.scenario_ids import bare_name_of

@@ -14,6 +14,8 @@ from holdfast.base.stops import StopMarker
 from holdfast.base.terminal import activity
 from holdfast.clusters.base import ClusterProvider
 from holdfast.clusters.existing import EXISTING
+from holdfast.facts.attach import attach_text
+from holdfast.facts.folders import results_dir
 from holdfast.faults import history, janitor
 from holdfast.faults.base import FaultRunner
 from holdfast.faults.guards import Guards, SharedPart
@@ -27,9 +29,7 @@ from holdfast.observer.install import NAMESPACE
 from holdfast.observer.observer import Observer
 from holdfast.profiles import Profile
 from holdfast.profiles.observer import OWN_IMAGE, PUBLIC_IMAGE, ObserverSection
-from holdfast.report.attach import attach_text
 from holdfast.report.chat import announcements
-from holdfast.report.folders import results_dir
 from holdfast.runner.console.formatter import print_run_stop
 from holdfast.scenario.guards.stop_conditions import StopConditions
 from holdfast.scenario.suite import FaultSession

@@ -14,16 +14,18 @@ from holdfast.base.files import write_atomically
 from holdfast.base.paths import is_user_feature
 from holdfast.base.progress import ProgressReporter
 from holdfast.clusters import lab
-from holdfast.report import first_page, folders, report, run_record
+from holdfast.facts import folders
+from holdfast.facts.commands import read_commands
+from holdfast.facts.metrics import read_resource_usage
+from holdfast.report import first_page, report, run_record
 from holdfast.report.catalogue_page import CatalogueRow, SabotageSummary, own_tests_status, render
 from holdfast.report.changes import compare_and_store
 from holdfast.report.chat import messages
-from holdfast.report.commands import read_commands
 from holdfast.report.exports.document import document_of
 from holdfast.report.exports.files import write_exports
 from holdfast.report.feature_text import protect_stored_names
 from holdfast.report.labels import RUN_ERROR_NAME, system_of
-from holdfast.report.metrics import read_latencies, read_resource_usage
+from holdfast.report.metrics import read_latencies
 from holdfast.report.model import read_run
 from holdfast.report.outages import read_fault_outages
 from holdfast.report.proofs import read_proofs

@@ -7,12 +7,12 @@ import os
 
 from holdfast.base.public_text import PUBLIC_TEXT
 from holdfast.checks.web.generic_system import GenericSystem
+from holdfast.facts.redaction import REDACTOR
+from holdfast.facts.stored_secrets import mask_stored_credentials, protect_user_names
 from holdfast.journeys.script import secret_variables
 from holdfast.kube import ApiError, Cluster
 from holdfast.profiles import Profile
 from holdfast.profiles.systems import resolved, systems_in
-from holdfast.report.redaction import REDACTOR
-from holdfast.report.stored_secrets import mask_stored_credentials, protect_user_names
 from holdfast.runner import vocabulary
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.world import World

@@ -27,6 +27,9 @@ from holdfast.clusters import choice, lab, load_generator
 from holdfast.clusters.base import ClusterProvider
 from holdfast.clusters.choice import ClusterChoice
 from holdfast.clusters.existing import EXISTING
+from holdfast.facts.attach import attach_all, attach_text
+from holdfast.facts.caveats import attach_caveat
+from holdfast.facts.folders import is_watch_run, results_dir
 from holdfast.faults.stop import StopMonitor
 from holdfast.findings.commands import holdfast_test
 from holdfast.kube import ApiError, Cluster, Forbidden, NotFound
@@ -35,12 +38,9 @@ from holdfast.observer.observer import Observer
 from holdfast.profiles import Profile
 from holdfast.profiles.live import complete_from_cluster
 from holdfast.profiles.subject import narrow_profile
-from holdfast.report.attach import attach_all, attach_text
-from holdfast.report.caveats import attach_caveat
 from holdfast.report.chat import announcements
 from holdfast.report.diagnostics import collect_diagnostics
 from holdfast.report.environment import FULL_RUN_COMMAND_PROPERTY, LEFTOVER_DATA_PROPERTY
-from holdfast.report.folders import is_watch_run, results_dir
 from holdfast.report.formatter import add_checked_promises, add_diagnosed_causes, add_known_defects, flaky_pass_message
 from holdfast.report.report import write_environment
 from holdfast.runner import on_request, order, rbac

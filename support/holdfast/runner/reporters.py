@@ -11,7 +11,7 @@ from behave.reporter.junit import JUnitReporter
 from behave.reporter.summary import SummaryReporter
 
 from holdfast.base.paths import is_user_feature
-from holdfast.report.folders import results_dir
+from holdfast.facts.folders import results_dir
 from holdfast.report.labels import history_id_of, system_of
 from holdfast.report.unreached import TEAM_FEATURES, add_unreached
 from holdfast.runner import workspace

@@ -8,13 +8,13 @@ from pathlib import Path
 from typing import Any
 
 from holdfast.base.errors import ExitCode, Refusal
+from holdfast.facts.folders import results_dir, watch_marker_file
+from holdfast.facts.redaction import redact
 from holdfast.report import report
 from holdfast.report.attempts import read_failed_results
 from holdfast.report.behave_record import FINISHED_IDS_KEY, ONLY_FAILED_KEY
 from holdfast.report.dead_workers import report_lost_scenario
-from holdfast.report.folders import results_dir, watch_marker_file
 from holdfast.report.labels import history_id_of
-from holdfast.report.redaction import redact
 from holdfast.report.unreached import TEAM_FEATURES, read_unreached
 from holdfast.report.verdict import parse_result
 

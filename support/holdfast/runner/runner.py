@@ -26,16 +26,16 @@ from holdfast.base.paths import is_user_feature, shipped_dir, use_workspace_of, 
 from holdfast.base.stops import StopMarker
 from holdfast.base.terminal import HEARTBEAT
 from holdfast.clusters import choice
+from holdfast.facts.commands import has_failed_command
+from holdfast.facts.folders import require_writable_results_dir, results_dir
 from holdfast.failover.external import opt_in
 from holdfast.kube.errors import api_errors_as_refusals
 from holdfast.profiles import GENERAL_FOLDERS, Profile, load_profile, profile_names
 from holdfast.profiles.systems import SYSTEMS
 from holdfast.report import result_files
 from holdfast.report.behave_record import recorded
-from holdfast.report.commands import has_failed_command
 from holdfast.report.console import RunnerNameFilter, escape_unencodable_output
 from holdfast.report.feature_text import protect_features
-from holdfast.report.folders import require_writable_results_dir, results_dir
 from holdfast.report.labels import separate_duplicates, system_of
 from holdfast.runner import (
     formatter_setup,

@@ -10,8 +10,9 @@ from typing import Any
 from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.checks.watch.changes.log import ChangeLog
 from holdfast.checks.watch.changes.report import with_changes
-from holdfast.report.attach import attach_text
-from holdfast.report.timeline.model import FaultTimeline, TimelineEvent
+from holdfast.facts.attach import attach_text
+from holdfast.facts.timeline import AutoscalingTimeline, FaultTimeline, TimelineEvent
+from holdfast.report.timeline.autoscaling import attach_autoscaling
 from holdfast.report.timeline.storage import attach_timeline
 from holdfast.scenario.injection.injector import InjectedFault, find_injector
 from holdfast.scenario.judging.timeline import build_timeline
@@ -28,6 +29,8 @@ def record_step_end(world: World, step: Any) -> None:
 
 def publish_timeline(world: World) -> None:
     """Attach the timeline of a scenario that has injected a fault or watched a change, or was meant to."""
+    for load_peak in world.things.named(AutoscalingTimeline):
+        attach_autoscaling(load_peak)
     injector = find_injector(world)
     logs = world.things.named(ChangeLog)
     if injector is None and not logs and "disruptive" not in (world.tags or ()):

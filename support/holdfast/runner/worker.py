@@ -21,7 +21,7 @@ from holdfast.base.errors import ExitCode
 from holdfast.base.interrupts import CALLER_VARIABLE, debounced, raise_keyboard_interrupt, terminate_with_parent
 from holdfast.base.os_errors import is_disk_full
 from holdfast.base.settings import WORKER_VARIABLE
-from holdfast.report.redaction import redact
+from holdfast.facts.redaction import redact
 from holdfast.runner.console.events import EventFile
 from holdfast.runner.console.formatter import ConsoleFormatter
 from holdfast.runner.order import with_only_scenario

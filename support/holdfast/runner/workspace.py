@@ -17,8 +17,8 @@ from behave.runner_util import FeatureListParser
 
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.paths import feature_dirs, is_user_feature, shipped_dir, shipped_features, workspace_dir
+from holdfast.facts.folders import reports_dir
 from holdfast.profiles import load_profile, profile_names
-from holdfast.report.folders import reports_dir
 
 RUNNER_CLASS = "holdfast.runner.runner:HoldfastRunner"
 RUNNER = f"--runner={RUNNER_CLASS}"

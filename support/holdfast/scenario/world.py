@@ -20,12 +20,12 @@ from holdfast.base.errors import Broken, Unknown
 from holdfast.base.explanation import Explanation
 from holdfast.base.waiting import Deadline
 from holdfast.clients.sql import SqlError
+from holdfast.facts.attach import attach_text
+from holdfast.facts.timeline import TimelineEvent
 from holdfast.faults.base import Injection
 from holdfast.findings.finding import Finding
 from holdfast.kube import ApiError
 from holdfast.observer.observer import ObserverError
-from holdfast.report.attach import attach_text
-from holdfast.report.timeline.model import TimelineEvent
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.suite import Component, Suite
 from holdfast.scenario.traffic import Traffic

@@ -13,7 +13,7 @@ import pytest
 
 from holdfast.base.errors import ExitCode
 from holdfast.base.paths import state_dir
-from holdfast.report.folders import reports_dir
+from holdfast.facts.folders import reports_dir
 from holdfast_lab.embedded import images, platform_images
 from holdfast_lab.embedded.layout import BRIDGE, TEST_RANGE
 from holdfast_lab.embedded.platform import EmbeddedProvider

@@ -15,11 +15,11 @@ import pytest
 
 from holdfast.base.paths import shipped_dir, state_dir
 from holdfast.base.settings import new_run_id
+from holdfast.facts import folders
 from holdfast.faults.lease import LABEL
 from holdfast.observer.install import NAMESPACE
 from holdfast.profiles.observer import OWN_IMAGE
 from holdfast.programs.commands import CommandFailed
-from holdfast.report import folders
 from holdfast_lab import kubectl
 from holdfast_lab.embedded.platform import EmbeddedProvider
 from support.tests.acceptance import accounts

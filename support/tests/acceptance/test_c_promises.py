@@ -13,10 +13,10 @@ from pathlib import Path
 import pytest
 
 from holdfast.base.paths import default_example, shipped_dir
+from holdfast.facts import folders
 from holdfast.observer import token
 from holdfast.observer.observer import AgentClient
 from holdfast.profiles.files import file_of
-from holdfast.report import folders
 from holdfast_lab import kubectl
 from holdfast_lab.embedded.platform import EmbeddedProvider
 from support.tests.acceptance import accounts

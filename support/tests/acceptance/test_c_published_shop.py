@@ -12,7 +12,7 @@ import yaml
 
 from holdfast.base.paths import shipped_dir
 from holdfast.base.progress import ProgressReporter
-from holdfast.report import folders
+from holdfast.facts import folders
 from holdfast.report.verdict import read_results
 from holdfast_examples.jewelry_shop.binding.shops import generate_users, new_shop_body
 from holdfast_lab import commands, delivery, kubectl, systems

@@ -11,9 +11,9 @@ import yaml
 
 from holdfast.base.errors import ExitCode
 from holdfast.base.settings import new_run_id
+from holdfast.facts.folders import reports_dir
 from holdfast.kube import Cluster
 from holdfast.profiles.files import file_of
-from holdfast.report.folders import reports_dir
 from holdfast.report.verdict import ScenarioResult, read_results
 from holdfast.runner.conclusion import scenarios_by_promise
 from support.tests.acceptance import accounts

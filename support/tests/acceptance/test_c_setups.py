@@ -10,7 +10,7 @@ import pytest
 
 from holdfast.base.errors import ExitCode
 from holdfast.base.settings import new_run_id
-from holdfast.report import folders
+from holdfast.facts import folders
 from holdfast.report.verdict import RunVerdict
 from holdfast.runner.conclusion import read_run_verdict
 from support.tests.acceptance import accounts

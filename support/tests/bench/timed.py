@@ -13,7 +13,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from holdfast.base.paths import workspace_dir
-from holdfast.report.folders import RUN_DIR_VARIABLE
+from holdfast.facts.folders import RUN_DIR_VARIABLE
 from holdfast.report.outages import FaultOutage, read_fault_outages
 from holdfast.report.verdict import read_raw_results
 from support.tests.bench import host_cpu

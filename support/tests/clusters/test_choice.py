@@ -26,9 +26,9 @@ from holdfast.base.paths import shipped_dir
 from holdfast.clusters import choice
 from holdfast.clusters.base import HostPrerequisite
 from holdfast.commands.test import run
+from holdfast.facts import folders
 from holdfast.kube.kubeconfig import read
 from holdfast.profiles import files, load_profile
-from holdfast.report import folders
 from holdfast.runner import lifecycle
 from holdfast.runner.reading import selection
 from holdfast_lab import commands, delivery, hooks, kubectl, provision, systems

@@ -12,9 +12,9 @@ import yaml
 
 from holdfast.discovery.changes import with_fixes
 from holdfast.discovery.discover import discover
+from holdfast.facts.redaction import redact
 from holdfast.findings import rules
 from holdfast.findings.values import merge_yaml
-from holdfast.report.redaction import redact
 from holdfast.scenario.judging.blame import suggested_fixes
 from holdfast.stores.postgres import rules as postgres
 from support.tests.discovery import arrangements as made

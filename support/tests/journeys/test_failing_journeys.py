@@ -5,7 +5,7 @@ from dataclasses import replace
 import pytest
 
 from holdfast.base.limits import Limits
-from holdfast.report.folders import RUN_DIR_VARIABLE
+from holdfast.facts.folders import RUN_DIR_VARIABLE
 from holdfast.scenario.traffic import DIRECT, Writers
 from holdfast.scenario.traffic.traffic_guard import TrafficFails, guard_of
 from holdfast.verdicts.attempts import Attempt, Journal

@@ -12,12 +12,12 @@ import pytest
 from holdfast.base.errors import Refusal
 from holdfast.clusters import choice
 from holdfast.commands import cluster_commands
+from holdfast.facts.redaction import REDACTOR
 from holdfast.journeys import repeated
 from holdfast.kube import ApiError
 from holdfast.observer import agents, leftovers
 from holdfast.observer.leftovers import Leftover, LeftoverCounter, LeftoverTracker
 from holdfast.observer.presence import Presence
-from holdfast.report.redaction import REDACTOR
 from holdfast.scenario.cleanup import left_data
 from support.tests.controls.control import fake
 from support.tests.fakes.config_maps import ConfigMaps

@@ -10,8 +10,9 @@ from typing import Any
 import pytest
 
 from holdfast.base.errors import Broken
+from holdfast.facts.outages import PublishedOutage
 from holdfast.report.model import read_run
-from holdfast.report.outages import PublishedOutage, read_fault_outages
+from holdfast.report.outages import read_fault_outages
 from holdfast.report.summary import summary
 from holdfast.report.verdict import RunVerdict
 from holdfast.stores.postgres.failover import PostgresFailover

@@ -9,9 +9,9 @@ from typing import Any
 import pytest
 
 from holdfast.base.errors import Broken, Refusal
+from holdfast.facts.redaction import redact
 from holdfast.journeys.customer import EXPECTED
 from holdfast.profiles import load_profile
-from holdfast.report.redaction import redact
 from holdfast.runner.installations import installation_for
 from support.tests.journeys.lab import Lab, Scenario, laboratory
 from support.tests.journeys.shop import ShopRequest, ShopResponse

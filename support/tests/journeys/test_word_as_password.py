@@ -5,8 +5,8 @@ from __future__ import annotations
 import pytest
 
 from holdfast.base.errors import Broken
+from holdfast.facts.redaction import MASK, REDACTOR
 from holdfast.journeys.customer import ACTION, EXPECTED
-from holdfast.report.redaction import MASK, REDACTOR
 from support.tests.journeys.lab import Lab
 from support.tests.journeys.shop import ShopResponse
 

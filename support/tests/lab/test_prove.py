@@ -16,7 +16,7 @@ from holdfast.base.explanation import Explanation
 from holdfast.cli import main
 from holdfast.clusters import choice
 from holdfast.commands.test import run
-from holdfast.report import folders
+from holdfast.facts import folders
 from holdfast.report.stored_explanation import status_details
 from holdfast_lab import bring_up, delivery, platforms, prove, reservation, systems
 from holdfast_lab.plugin import LAB

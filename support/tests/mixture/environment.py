@@ -5,10 +5,10 @@ from typing import Any
 from unittest.mock import MagicMock
 
 from holdfast.base.errors import ExitCode, Refusal
+from holdfast.facts.attach import attach_text
+from holdfast.facts.redaction import mask_secrets
 from holdfast.report import formatter
-from holdfast.report.attach import attach_text
 from holdfast.report.formatter import add_checked_promises
-from holdfast.report.redaction import mask_secrets
 
 # In parts: the line of code that raises an error is shown in its trace.
 SECRET = "password=" + "hunter" + "22"

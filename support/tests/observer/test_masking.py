@@ -10,8 +10,8 @@ from urllib.parse import quote, quote_plus
 
 import pytest
 
+from holdfast.facts.redaction import Redactor
 from holdfast.observer.agent.masking import MASK, redacted_excerpt
-from holdfast.report.redaction import Redactor
 
 SECRETS = ['k3y/&<ü>+ "it\'s"\N{GRINNING FACE}z', "50%41\\n&amp;\\x=y", "a/b&c"]
 SPELLINGS: list[Callable[[str], str]] = [

@@ -137,7 +137,7 @@ holdfast/programs/go_build.py:
 holdfast/report/listener.py:
   operations: .drop_test
   harmless: changes only the report
-holdfast/report/redaction.py:
+holdfast/facts/redaction.py:
   operations: .apply
   harmless: changes only the report
 holdfast/runner/in_cluster/job.py:

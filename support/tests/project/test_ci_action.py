@@ -15,7 +15,8 @@ import pytest
 import yaml
 
 from holdfast.base.paths import shipped_dir
-from holdfast.report import folders, junit
+from holdfast.facts import folders
+from holdfast.report import junit
 from support.tests.marks import marks_tests
 
 ACTION = shipped_dir() / ".github/actions/holdfast"

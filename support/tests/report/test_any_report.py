@@ -82,7 +82,7 @@ def test_long_messages_and_charts_count_as_evidence(tmp_path: Path) -> None:
 def test_a_report_that_fails_leaves_no_earlier_one_as_the_latest(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("holdfast.report.folders.reports_dir", lambda: tmp_path)
+    monkeypatch.setattr("holdfast.facts.folders.reports_dir", lambda: tmp_path)
     (tmp_path / "latest").mkdir()
     (tmp_path / "latest" / "index.html").write_text("green")
     with pytest.raises(Refusal):

@@ -9,8 +9,8 @@ from typing import Any
 import allure
 import pytest
 
-from holdfast.report import attach
-from holdfast.report.redaction import MASK
+from holdfast.facts import attach
+from holdfast.facts.redaction import MASK
 
 
 @pytest.fixture

@@ -9,10 +9,11 @@ import pytest
 
 from holdfast.base.feature_files import read
 from holdfast.base.paths import shipped_dir
+from holdfast.facts.outages import PublishedOutage
 from holdfast.report import changes, first_page
 from holdfast.report.labels import description_of
 from holdfast.report.model import read_run
-from holdfast.report.outages import PublishedOutage, read_fault_outages
+from holdfast.report.outages import read_fault_outages
 from holdfast.report.summary import summary
 from holdfast.runner.agreed_limits import apply_limits
 from holdfast.runner.conclusion import read_run_verdict

@@ -5,8 +5,8 @@ from __future__ import annotations
 from datetime import UTC, datetime, timedelta
 from typing import Any
 
+from holdfast.facts.attach import Attachment
 from holdfast.kube.errors import ApiError, Forbidden, NotFound
-from holdfast.report.attach import Attachment
 from holdfast.report.diagnostics import collect_diagnostics
 
 NOW = datetime.now(UTC)

@@ -21,12 +21,12 @@ from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.explanation import WHY, Advice, Explanation, Suggestion
 from holdfast.base.paths import shipped_dir
 from holdfast.commands.test import run
-from holdfast.report import folders
-from holdfast.report.commands import CommandRecord
+from holdfast.facts import folders
+from holdfast.facts.commands import CommandRecord
+from holdfast.facts.outages import PublishedOutage
+from holdfast.facts.requests import RequestFigures
+from holdfast.facts.restores import RestoreMeasurement
 from holdfast.report.exports.files import METRICS, write_exports
-from holdfast.report.outages import PublishedOutage
-from holdfast.report.requests import RequestFigures
-from holdfast.report.restores import RestoreMeasurement
 from holdfast.report.stored_explanation import to_json
 from holdfast.runner import conclusion
 from support.tests.report.test_one_outcome import result, test  # noqa: F401 (a fixture)

@@ -10,9 +10,10 @@ from pathlib import Path
 from unittest import mock
 
 from holdfast.checks.quota.during_run import _summarize_usage, record_resource_usage
+from holdfast.facts.metrics import LatencyStats, RunUsage, read_resource_usage
 from holdfast.kube import Cluster, Forbidden, NotFound
 from holdfast.profiles import Profile
-from holdfast.report.metrics import LatencyStats, RunUsage, read_latencies, read_resource_usage
+from holdfast.report.metrics import read_latencies
 from holdfast.scenario.traffic.response_times import attach_response_times
 from support.tests.controls.customers import FAULT, RATE, attempts, ended
 from support.tests.fakes.faults_fakes import FakeCluster

@@ -20,17 +20,18 @@ from holdfast.base.explanation import (
     Explanation,
     Suggestion,
 )
+from holdfast.facts.metrics import LatencyStats, RunUsage, WorkloadUsage
+from holdfast.facts.outages import PublishedOutage
+from holdfast.facts.writes import WriteCounts, writes_of
 from holdfast.report.environment import FULL_RUN_COMMAND_PROPERTY
 from holdfast.report.first_page import render, render_without_results
 from holdfast.report.labels import RUN_ERROR_NAME
-from holdfast.report.metrics import LatencyStats, RunUsage, WorkloadUsage
 from holdfast.report.model import RunReport, ScenarioReport, build_run_report
-from holdfast.report.outages import FaultOutage, PublishedOutage, read_fault_outages
+from holdfast.report.outages import FaultOutage, read_fault_outages
 from holdfast.report.outcome import AllureOutcome, with_diagnosis
 from holdfast.report.page.matrix import render_matrices
 from holdfast.report.subjects import name_targets
 from holdfast.report.verdict import ReportedStep, RunVerdict, ScenarioResult, judge
-from holdfast.report.writes import WriteCounts, writes_of
 from holdfast.verdicts.recovery_budget import budget
 
 PROMISES = {

@@ -15,7 +15,8 @@ from behave.parser import parse_feature
 
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.paths import shipped_dir
-from holdfast.report import folders, report
+from holdfast.facts import folders
+from holdfast.report import report
 from holdfast.report.labels import labels_of, links_of
 from holdfast.runner import conclusion
 from holdfast.runner.runner import HoldfastRunner

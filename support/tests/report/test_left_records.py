@@ -6,9 +6,9 @@ from dataclasses import asdict
 
 import pytest
 
+from holdfast.facts.folders import unfinished_marker_file
 from holdfast.observer.leftovers import LeftoverRecord
 from holdfast.report.caveats import read_caveats
-from holdfast.report.folders import unfinished_marker_file
 from holdfast.runner.console.left_data import print_left_data
 
 

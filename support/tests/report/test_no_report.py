@@ -12,7 +12,8 @@ import pytest
 from holdfast import cli
 from holdfast.base.errors import ExitCode
 from holdfast.commands.test import run
-from holdfast.report import changes, folders, report
+from holdfast.facts import folders
+from holdfast.report import changes, report
 from holdfast.runner import conclusion
 from support.tests.report.test_one_outcome import result
 

@@ -19,7 +19,8 @@ from holdfast.base.explanation import WHY, Explanation
 from holdfast.base.settings import settings_from
 from holdfast.base.waiting import eventually
 from holdfast.commands.test import run
-from holdfast.report import changes, folders, report
+from holdfast.facts import folders
+from holdfast.report import changes, report
 from holdfast.report.chat import messages
 from holdfast.report.environment import LEFTOVER_DATA_PROPERTY, write_environment
 from holdfast.report.outages import FaultOutage

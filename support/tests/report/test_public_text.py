@@ -7,10 +7,10 @@ import base64
 import pytest
 
 from holdfast.base.public_text import PublicText
+from holdfast.facts.redaction import MASK, Redactor
 from holdfast.journeys import script
 from holdfast.profiles.actions import Action
 from holdfast.report import feature_text
-from holdfast.report.redaction import MASK, Redactor
 
 WORDS = ("editor", "admin", "customer", "postgres")
 SHORT_WORDS = ("test", "shop")  # only the patterns mask these

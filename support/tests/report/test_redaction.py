@@ -13,8 +13,8 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from holdfast.report import redaction
-from holdfast.report.redaction import MASK, Redactor
+from holdfast.facts import redaction
+from holdfast.facts.redaction import MASK, Redactor
 from support.tests.patience import cpu_seconds
 
 SECRET = "s3cr&t/val\"ue+'x é"

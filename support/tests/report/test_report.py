@@ -13,9 +13,11 @@ import pytest
 
 from holdfast.base.catalogue import promises
 from holdfast.base.errors import ExitCode, Refusal
+from holdfast.facts import folders
+from holdfast.facts.metrics import read_resource_usage
 from holdfast.programs import toolchain
-from holdfast.report import first_page, folders, report
-from holdfast.report.metrics import read_latencies, read_resource_usage
+from holdfast.report import first_page, report
+from holdfast.report.metrics import read_latencies
 from holdfast.report.model import read_run
 from holdfast.report.verdict import judge, read_results
 from support.tests.marks import marks_tests

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from dataclasses import replace
 
+from holdfast.facts.restores import RestoreMeasurement
 from holdfast.report.changes import RunComparison
 from holdfast.report.exports.document import document_of
 from holdfast.report.exports.prometheus import to_prometheus_text
 from holdfast.report.model import RunReport, ScenarioReport
 from holdfast.report.page import measurements
-from holdfast.report.restores import RestoreMeasurement
 from holdfast.report.summary import summary
 from holdfast.report.verdict import RunVerdict, ScenarioResult
 from holdfast.verdicts.restore import DurationBounds

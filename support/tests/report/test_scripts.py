@@ -6,7 +6,8 @@ import re
 import pytest
 
 from holdfast.base.catalogue import DocumentItem, document_items, promise_ids_by_tag, promises
-from holdfast.report import first_page, folders
+from holdfast.facts import folders
+from holdfast.report import first_page
 from holdfast.report.model import ScenarioReport, build_run_report
 from holdfast.report.scripts import ScriptResult
 from holdfast.report.summary import summary

@@ -11,10 +11,11 @@ from behave.parser import parse_file
 from holdfast.base.paths import shipped_dir
 from holdfast.base.public_text import PublicText
 from holdfast.checks import diagnosis
+from holdfast.facts import stored_secrets
+from holdfast.facts.redaction import MASK, Redactor, redact
 from holdfast.kube.errors import Forbidden
-from holdfast.report import feature_text, stored_secrets
+from holdfast.report import feature_text
 from holdfast.report.diagnostics import collect_diagnostics
-from holdfast.report.redaction import MASK, Redactor, redact
 from support.tests.controls.control import fake
 from support.tests.report.test_diagnostics import FakeCluster, event, named, pod
 

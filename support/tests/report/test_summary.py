@@ -17,10 +17,10 @@ from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.explanation import CHANGE, WHY, Explanation
 from holdfast.clusters import choice
 from holdfast.commands.test import run
-from holdfast.report import folders
+from holdfast.facts import folders
+from holdfast.facts.writes import WriteCounts
 from holdfast.report.outages import FaultOutage
 from holdfast.report.summary import post_to_webhook, summary
-from holdfast.report.writes import WriteCounts
 from support.tests.report.test_first_page import FIX, KEPT, LOST, MISSING_RING, PATCH, WAITED, result_with, run_with
 
 

@@ -9,12 +9,12 @@ from xml.etree import ElementTree
 
 import pytest
 
+from holdfast.facts.redaction import Redactor
+from holdfast.facts.timeline import FaultTimeline, RequestBucket, RequestLane, TimelineEvent
 from holdfast.migrations.results import convert_result
 from holdfast.report.model import ScenarioReport
 from holdfast.report.page.scenarios import render_timeline
-from holdfast.report.redaction import Redactor
 from holdfast.report.timeline import storage
-from holdfast.report.timeline.model import FaultTimeline, RequestBucket, RequestLane, TimelineEvent
 from holdfast.report.timeline.svg import draw_timeline
 from holdfast.runner import timelines
 from holdfast.scenario.injection.injector import InjectedFault, Injector

@@ -13,7 +13,7 @@ from pathlib import Path
 
 from holdfast.base.errors import ExitCode
 from holdfast.base.settings import new_run_id
-from holdfast.report import folders
+from holdfast.facts import folders
 from holdfast.report.verdict import RunVerdict, judge, read_results
 from holdfast.runner import conclusion
 

@@ -13,7 +13,8 @@ from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.explanation import BEFORE
 from holdfast.clusters.existing import EXISTING
 from holdfast.commands.test import run as command
-from holdfast.report import folders, report
+from holdfast.facts import folders
+from holdfast.report import report
 from holdfast.report.verdict import read_results
 from holdfast.runner import rerun
 from support.tests.runner.test_parallel import ALONE, PARALLEL, Ran, behave

@@ -17,8 +17,9 @@ from hamcrest import is_
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.waiting import eventually
 from holdfast.commands.test import run
-from holdfast.report import folders, report, run_record
-from holdfast.report.commands import CommandRecord, record_file
+from holdfast.facts import folders
+from holdfast.facts.commands import CommandRecord, record_file
+from holdfast.report import report, run_record
 from holdfast.report.proofs import read_proofs, store_proof
 from holdfast.runner import conclusion
 from support.tests.behave_manual.conftest import HOOKS, STEPS, WORKERS, Project, project  # noqa: F401 (a fixture)

@@ -6,7 +6,7 @@ from dataclasses import replace
 
 import pytest
 
-from holdfast.report.outages import describe_outage, format_outage_duration
+from holdfast.facts.outages import describe_outage, format_outage_duration
 from holdfast.scenario.judging.outages import longest_gaps, unreported_outages
 from holdfast.scenario.traffic import Traffic
 from holdfast.verdicts.attempts import Attempt

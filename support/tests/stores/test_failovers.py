@@ -8,8 +8,8 @@ from typing import Any
 import pytest
 
 from holdfast.base.errors import Broken, ExitCode, Refusal
+from holdfast.facts.outages import PublishedOutage
 from holdfast.failover.failover import prepare_failover, require_writes_resume
-from holdfast.report.outages import PublishedOutage
 from holdfast.scenario.guards.cordons import reject_if_all_cordoned
 from holdfast.scenario.judging.outages import publish
 from holdfast.scenario.traffic import CACHE

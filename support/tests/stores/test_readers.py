@@ -158,7 +158,7 @@ def test_order_is_not_checked_for_a_queue_that_does_not_guarantee_it(monkeypatch
 
 def test_the_readers_pause_is_published_under_the_promise_of_its_step(monkeypatch, tmp_path):
     published = []
-    monkeypatch.setattr("holdfast.report.outages.attach_json", lambda _, payload: published.append(payload))
+    monkeypatch.setattr("holdfast.facts.outages.attach_json", lambda _, payload: published.append(payload))
     again(polls(SENT, 20.0))
     monkeypatch.setattr(
         "holdfast.report.outages.read_attached", lambda payload, *_: [] if "steps" in payload else published

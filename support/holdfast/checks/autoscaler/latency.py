@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from holdfast.base.errors import Unknown
 from holdfast.checks.autoscaler.peak_record import LoadPeak
 from holdfast.checks.autoscaler.samples import ScalingSample, scaling_problems
-from holdfast.report.attach import attach_measurements, attach_table
+from holdfast.facts.attach import attach_measurements, attach_table
 from holdfast.scenario.world import World
 from holdfast.verdicts.attempts import Attempt, measure_unobserved_time
 

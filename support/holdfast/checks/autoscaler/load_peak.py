@@ -30,9 +30,9 @@ from holdfast.checks.autoscaler.samples import (
 from holdfast.checks.autoscaler.scaling import read_settings
 from holdfast.checks.quota.quota import pod_quota_shortfalls, read_quota
 from holdfast.clusters import load_generator
+from holdfast.facts.attach import attach_measurements
 from holdfast.faults.load import LoadSpikeFault
 from holdfast.observer.load import Generator, LoadPlan, LoadRun, merge_load_results
-from holdfast.report.attach import attach_measurements
 from holdfast.scenario.injection.injector import injector
 from holdfast.scenario.traffic.response_times import NORMAL, summarise_response_times
 from holdfast.scenario.traffic.watch import FULL_RECOVERY_S
@@ -95,7 +95,9 @@ def run_load_peak(world: World, seconds: float) -> LoadPeak:
     load_peak = LoadPeak(
         system, traffic, read_settings(system), request, sampler, frozenset(sampler.take_sample().living)
     )
-    world.clean_ups.add("draw the load peak", lambda: scaling_chart.attach(load_peak))
+    world.clean_ups.add(
+        "record the load peak", lambda: world.things.put(scaling_chart.build_chart(load_peak), str(load_peak.began))
+    )
     fault_injector = injector(world)  # before the clock starts: it waits for a steady state
     load_peak.began = SYSTEM_CLOCK.now()
     _add_load(world, load_peak, first_rate(system.profile.autoscaler), seconds)

@@ -7,16 +7,10 @@ from math import floor
 
 from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.checks.autoscaler.peak_record import LoadPeak
-from holdfast.report.timeline.autoscaling import attach_autoscaling
-from holdfast.report.timeline.model import AutoscalingTimeline, ReplicaCounts, RequestBucket, RequestLane, TimelineEvent
+from holdfast.facts.timeline import AutoscalingTimeline, ReplicaCounts, RequestBucket, RequestLane, TimelineEvent
 from holdfast.verdicts.attempts import Attempt
 
 _BUCKET_S = 2.0
-
-
-def attach(load_peak: LoadPeak) -> None:
-    """Attach a chart of load, replicas and latency over time to the report."""
-    attach_autoscaling(build_chart(load_peak))
 
 
 def build_chart(load_peak: LoadPeak) -> AutoscalingTimeline:

@@ -10,11 +10,11 @@ from typing import ClassVar
 
 from holdfast.base.errors import Unknown
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
+from holdfast.facts.redaction import REDACTOR
 from holdfast.kube import Json, NotFound
 from holdfast.kube.lookups import find
 from holdfast.kube.workloads import objects_of
 from holdfast.profiles import Profile
-from holdfast.report.redaction import REDACTOR
 from holdfast.scenario.inspections.results import Inspection
 from holdfast.scenario.platform.installation import Installation
 

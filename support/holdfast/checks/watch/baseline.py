@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import contextlib
 
+from holdfast.facts.redaction import mask_secrets
+from holdfast.facts.stored_secrets import read_secrets
 from holdfast.journeys.repeated import JourneyTraffic
 from holdfast.kube import ApiError
 from holdfast.profiles import Profile
-from holdfast.report.redaction import mask_secrets
-from holdfast.report.stored_secrets import read_secrets
 from holdfast.scenario.cleanup.drift import snapshot_config
 from holdfast.scenario.cleanup.recovery import count_restarts, read_autoscaled_replicas
 from holdfast.scenario.injection.injector import find_injector

@@ -18,11 +18,11 @@ from holdfast.checks.watch.baseline import Baseline
 from holdfast.checks.watch.changes.recorder import ChangeRecorder, record_changes
 from holdfast.checks.watch.endurance import keep_measuring
 from holdfast.checks.workloads import rollout
+from holdfast.facts.attach import attach_text
+from holdfast.facts.caveats import attach_caveat
+from holdfast.facts.change_summary import attach_change_summary
 from holdfast.faults.base import Fault, Injection, Marker, NothingToRevert
 from holdfast.journeys.data_loss_window import UnknownChange
-from holdfast.report.attach import attach_text
-from holdfast.report.caveats import attach_caveat
-from holdfast.report.watch_figures import attach_change_summary
 from holdfast.scenario.incident import WorkloadIncident
 from holdfast.scenario.traffic import streams
 from holdfast.scenario.traffic.traffic_guard import guard_of

@@ -24,10 +24,10 @@ from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.checks.watch.masking import CommandMasker
 from holdfast.checks.watch.output import CommandOutput, Show
 from holdfast.clusters.choice import ClusterChoice
+from holdfast.facts.commands import CommandRecord
 from holdfast.failover.external.command import program_name
 from holdfast.kube.kubeconfig import read
 from holdfast.observer import presence
-from holdfast.report.commands import CommandRecord
 
 _GROUP_SIGNAL_S = 0.5  # `timeout` signals holdfast first, and its process group a moment later
 

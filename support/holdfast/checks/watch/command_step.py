@@ -21,16 +21,16 @@ from holdfast.checks.watch.judging import find_long_pause
 from holdfast.checks.watch.masking import CommandMasker, secrets_in_arguments
 from holdfast.checks.watch.output import Show
 from holdfast.clusters.choice import choose_cluster
+from holdfast.facts.commands import record_file
+from holdfast.facts.folders import results_dir
+from holdfast.facts.redaction import mask_secrets
+from holdfast.facts.stored_secrets import read_secrets
 from holdfast.faults.intents import ByItself
 from holdfast.faults.means import Means
 from holdfast.observer.run import ObserverError
 from holdfast.profiles import Profile
 from holdfast.profiles.stores import StoreSection
 from holdfast.profiles.watch import NO_SERVICE_REASON, parse_duration
-from holdfast.report.commands import record_file
-from holdfast.report.folders import results_dir
-from holdfast.report.redaction import mask_secrets
-from holdfast.report.stored_secrets import read_secrets
 from holdfast.scenario.injection.hits import Hit, Hits, Whom
 from holdfast.scenario.injection.injector import injector, warm_up
 from holdfast.scenario.traffic import Writers

@@ -12,12 +12,12 @@ from holdfast.checks.watch.handover import Handover
 from holdfast.checks.watch.ingress_route import IngressRoute
 from holdfast.checks.web.site import SiteInstallation
 from holdfast.checks.web.visitors import PageTraffic, filler_probe
+from holdfast.facts.caveats import attach_caveat
+from holdfast.facts.timeline import TimelineEvent
 from holdfast.journeys.repeated import JourneyTraffic
 from holdfast.observer.agent.write_budget import FULL_RATE_JOURNEYS
 from holdfast.observer.relay.relay import Relay
 from holdfast.observer.run import AgentConnection
-from holdfast.report.caveats import attach_caveat
-from holdfast.report.timeline.model import TimelineEvent
 from holdfast.scenario.traffic import Traffic
 from holdfast.scenario.world import World
 from holdfast.verdicts.unobserved import describe_unobserved

@@ -15,11 +15,11 @@ from holdfast.base.explanation import Explanation
 from holdfast.checks import failed_requests, sample, served
 from holdfast.checks.watch.change import ChangeResult
 from holdfast.checks.web import read_back
+from holdfast.facts.outages import PublishedOutage, describe_outage, verdict_of_bounds
+from holdfast.facts.requests import RequestFigures
+from holdfast.facts.writes import attach_inconclusive_read_back
 from holdfast.failover import ledger, readers
 from holdfast.profiles.stores import QUEUE
-from holdfast.report.outages import PublishedOutage, describe_outage, verdict_of_bounds
-from holdfast.report.requests import RequestFigures
-from holdfast.report.writes import attach_inconclusive_read_back
 from holdfast.scenario.incident import incident_of
 from holdfast.scenario.inspections.comparison import has_no_differences
 from holdfast.scenario.judging.outages import unreported_outages

@@ -6,9 +6,9 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from itertools import pairwise
 
 from holdfast.base.waiting import Deadline
+from holdfast.facts.redaction import MASK
+from holdfast.facts.stored_secrets import HARMLESS_VALUES, OutputMasker, is_secret_name, secrets_in_text
 from holdfast.kube import ApiError
-from holdfast.report.redaction import MASK
-from holdfast.report.stored_secrets import HARMLESS_VALUES, OutputMasker, is_secret_name, secrets_in_text
 
 _RETRY_AFTER_S = 30.0  # an API server that is down must not delay every line of output
 

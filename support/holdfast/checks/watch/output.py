@@ -14,8 +14,8 @@ from itertools import groupby
 
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
 from holdfast.checks.watch.masking import CommandMasker
-from holdfast.report.redaction import replace_control_characters
-from holdfast.report.stored_secrets import COLOUR_CODE
+from holdfast.facts.redaction import replace_control_characters
+from holdfast.facts.stored_secrets import COLOUR_CODE
 
 Show = Callable[[str], object]
 

@@ -12,6 +12,7 @@ from holdfast.checks.web.generic_system import GenericSystem
 from holdfast.checks.web.observer_blocked import require_observer_not_blocked
 from holdfast.checks.web.opened_page import OpenedPage, PagesAreChecked, why_cannot_open
 from holdfast.checks.web.pages import BROWSER_HEADERS, open_page
+from holdfast.facts.attach import attach_table
 from holdfast.journeys import repeated
 from holdfast.journeys.customer import Customer, SharedCustomerState
 from holdfast.journeys.once import perform
@@ -26,7 +27,6 @@ from holdfast.journeys.step_text import (
 from holdfast.observer.agent.journeys.performer import ActionResult, PageSnapshot
 from holdfast.profiles.actions import Action
 from holdfast.profiles.sentences import ActionMatch
-from holdfast.report.attach import attach_table
 from holdfast.scenario.traffic import traffic_guard
 from holdfast.scenario.traffic.traffic_guard import guard_of
 from holdfast.scenario.world import World

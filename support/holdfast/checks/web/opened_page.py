@@ -6,11 +6,11 @@ from dataclasses import dataclass
 
 from holdfast.base.errors import Broken, Unknown
 from holdfast.base.explanation import Detail, Explanation
+from holdfast.facts.redaction import redact
 from holdfast.journeys.customer import EXPECTED
 from holdfast.observer.agent.journeys.performer import PageSnapshot
 from holdfast.observer.agent.reading import text_contains
 from holdfast.profiles import Profile
-from holdfast.report.redaction import redact
 from holdfast.scenario.world import World
 
 NEEDS_A_PAGE = 'needs an open page. Add this step before it: When a customer opens the page "/"'

@@ -10,12 +10,12 @@ from holdfast.base.explanation import Complaint, Detail, Explanation, look_at
 from holdfast.base.matchers import ComplaintMatcher, Final, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, excluded_from_timeouts
 from holdfast.checks.workloads import fault_window
+from holdfast.facts.attach import attach_text
+from holdfast.facts.caveats import attach_caveat
+from holdfast.facts.writes import attach_writes
 from holdfast.journeys.records import VISIBILITY_TIMEOUT_S
 from holdfast.journeys.repeated import JourneyTraffic
 from holdfast.observer.agent.runs import JOURNEY_LIMIT_MESSAGE
-from holdfast.report.attach import attach_text
-from holdfast.report.caveats import attach_caveat
-from holdfast.report.writes import attach_writes
 from holdfast.scenario.incident import Incident, incident_of
 from holdfast.scenario.injection.injector import find_injector
 from holdfast.scenario.judging import lost_writes

@@ -10,7 +10,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from holdfast.base.errors import Unknown
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.checks.web.logs import ContainerLog, parse_json_line
-from holdfast.report.redaction import REDACTOR, encoded_forms
+from holdfast.facts.redaction import REDACTOR, encoded_forms
 from holdfast.scenario.platform.installation import Installation
 
 _MIN_SECRET_LENGTH = 8  # shorter values occur in ordinary text by accident

@@ -15,14 +15,14 @@ from holdfast.checks.web.generic_system import GenericSystem
 from holdfast.checks.web.observer_blocked import require_observer_not_blocked
 from holdfast.checks.web.pages import open_page
 from holdfast.checks.workloads import fault_window
+from holdfast.facts.attach import attach_text
+from holdfast.facts.caveats import attach_caveat
 from holdfast.journeys import script
 from holdfast.journeys.customer import Customer, describe_request, explain_wrong_answer
 from holdfast.journeys.repeated import JourneyTraffic
 from holdfast.journeys.script import Script, Step
 from holdfast.observer.agent.journeys.performer import ActionResult
 from holdfast.profiles.actions import Action
-from holdfast.report.attach import attach_text
-from holdfast.report.caveats import attach_caveat
 from holdfast.scenario.incident import Incident
 from holdfast.scenario.traffic.traffic_guard import guard_of
 from holdfast.scenario.world import World

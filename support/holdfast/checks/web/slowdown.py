@@ -16,10 +16,10 @@ from holdfast.base.errors import Broken, Unknown
 from holdfast.base.explanation import Complaint, Explanation
 from holdfast.checks.web.visitors import PAGE_PROBE
 from holdfast.checks.workloads.pressure import StarvedPod
+from holdfast.facts.attach import attach_table
+from holdfast.facts.caveats import attach_caveat
+from holdfast.facts.inferences import attach_inference
 from holdfast.findings import rules
-from holdfast.report.attach import attach_table
-from holdfast.report.caveats import attach_caveat
-from holdfast.report.inferences import attach_inference
 from holdfast.scenario.incident import Incident, incident_of, wait_until
 from holdfast.scenario.judging.blame import record_causes
 from holdfast.scenario.world import World

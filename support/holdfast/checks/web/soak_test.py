@@ -11,7 +11,7 @@ from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.checks.web.metrics import scrape_totals
 from holdfast.checks.workloads.replacement import SampleStart
-from holdfast.report.attach import attach_table
+from holdfast.facts.attach import attach_table
 from holdfast.scenario.incident import wait_until
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.traffic import traffic_guard

@@ -15,7 +15,7 @@ from holdfast.base.errors import Broken, Unknown, explanation_of
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
 from holdfast.checks.workloads import rollout
-from holdfast.report.attach import attach_table
+from holdfast.facts.attach import attach_table
 from holdfast.scenario.incident import wait_until
 from holdfast.scenario.injection.injector import injector
 from holdfast.scenario.platform.workloads import all_pods

@@ -11,8 +11,8 @@ from holdfast.base.hosts import with_port
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, fixed_interval
 from holdfast.checks.web.reach.proof import pods_with_traffic
+from holdfast.facts.attach import attach_table
 from holdfast.faults.base import Injection
-from holdfast.report.attach import attach_table
 from holdfast.scenario.guards.pod_data.guard import data_at_risk
 from holdfast.scenario.injection.injector import injector, warm_up
 from holdfast.scenario.platform import grpc_health

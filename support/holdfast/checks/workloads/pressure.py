@@ -9,9 +9,9 @@ from holdfast.base.errors import Skipped, Unknown
 from holdfast.checks.full_recovery import PodsLostAtOnce
 from holdfast.checks.web.reach.proof import pods_with_traffic
 from holdfast.checks.workloads.replacement import start_counting_requests
+from holdfast.facts.caveats import attach_caveat
 from holdfast.faults import means
 from holdfast.faults.node_agent.pressure import CPU, MEMORY, CpuStarved, MemoryExhausted, require_limit
-from holdfast.report.caveats import attach_caveat
 from holdfast.scenario.guards.pod_data.guard import data_at_risk
 from holdfast.scenario.incident import Incident, inject_workload_fault
 from holdfast.scenario.injection.disturbances import job_settings

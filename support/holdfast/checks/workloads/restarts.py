@@ -8,9 +8,9 @@ from datetime import datetime
 
 from holdfast.base.errors import Unknown
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
+from holdfast.facts.caveats import attach_caveat
 from holdfast.faults import history
 from holdfast.kube import Json
-from holdfast.report.caveats import attach_caveat
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import WorkloadState
 

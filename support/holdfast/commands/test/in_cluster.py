@@ -29,6 +29,7 @@ from holdfast.clusters import choice, load_generator
 from holdfast.clusters.existing import EXISTING
 from holdfast.commands.test import archives
 from holdfast.commands.test.plugins import plugin_packages
+from holdfast.facts.folders import RUN_DIR_VARIABLE
 from holdfast.faults import intents
 from holdfast.faults.lease import RunLease
 from holdfast.findings import commands
@@ -42,7 +43,6 @@ from holdfast.observer.install import NAMESPACE
 from holdfast.profiles import Profile
 from holdfast.programs import optional
 from holdfast.report.behave_record import FINISHED_IDS_KEY
-from holdfast.report.folders import RUN_DIR_VARIABLE
 from holdfast.report.report import write_environment
 from holdfast.report.unreached import UNREACHED_FILE
 from holdfast.runner import formatter_setup

@@ -20,10 +20,11 @@ from holdfast.base.stops import STOP_REASON_PREFIX
 from holdfast.base.terminal import HEARTBEAT, activity
 from holdfast.clusters import choice
 from holdfast.commands.test import behave_process
-from holdfast.report import behave_record, folders, placeholders, report, result_files, run_record
+from holdfast.facts import folders
+from holdfast.facts.commands import read_commands
+from holdfast.report import behave_record, placeholders, report, result_files, run_record
 from holdfast.report.caveats import read_caveats
 from holdfast.report.chat import announcements, messages
-from holdfast.report.commands import read_commands
 from holdfast.report.dead_workers import report_run_failure
 from holdfast.report.environment import LEFTOVER_DATA_PROPERTY, read_environment
 from holdfast.report.run_record import RunRecord

@@ -13,6 +13,7 @@ from holdfast.clusters.base import ClusterProvider
 from holdfast.commands.profile_check.connection_tests import CONNECTION_ERRORS, reject_faults
 from holdfast.commands.uninstall.removal import Uninstaller
 from holdfast.commands.uninstall.workloads import detect_unversioned_run
+from holdfast.facts.redaction import redact
 from holdfast.failover.base_store import find_any_store
 from holdfast.observer import presence
 from holdfast.observer.install import INSTANCE, ROLE
@@ -20,7 +21,6 @@ from holdfast.observer.instances import DAEMONSETS, installed_versions, users_of
 from holdfast.observer.observer import Observer, ObserverError
 from holdfast.profiles import Profile
 from holdfast.profiles.live import complete_from_cluster
-from holdfast.report.redaction import redact
 from holdfast.scenario.platform.store_abilities import RemovesTestData
 from holdfast.scenario.suite import Lazy, Suite
 from holdfast.scenario.world import World

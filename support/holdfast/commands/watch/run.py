@@ -18,15 +18,16 @@ from holdfast.clusters import choice
 from holdfast.commands.test import run
 from holdfast.commands.watch import plan
 from holdfast.commands.watch.coordinator import ADDRESS_VARIABLE, Coordinator
+from holdfast.facts import folders
+from holdfast.facts.commands import CommandRecord, record_file
+from holdfast.facts.stored_secrets import read_secrets
 from holdfast.failover.external.command import program_name
 from holdfast.kube import Cluster
 from holdfast.observer import presence
 from holdfast.profiles import Profile, load_profile, profile_names
 from holdfast.profiles.watch import WatchLimits, parse_duration
-from holdfast.report import folders, run_record
-from holdfast.report.commands import CommandRecord, record_file
+from holdfast.report import run_record
 from holdfast.report.model import read_run
-from holdfast.report.stored_secrets import read_secrets
 from holdfast.report.watch_figures import read_change_summary, watch_figures
 from holdfast.runner.conclusion import read_run_verdict
 

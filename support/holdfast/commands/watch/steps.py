@@ -11,11 +11,11 @@ from holdfast.checks.watch import judging
 from holdfast.checks.watch.change import TeamChange, measure_change
 from holdfast.commands.watch import plan
 from holdfast.commands.watch.coordinator import ADDRESS_VARIABLE, CoordinatedChange
+from holdfast.facts.caveats import attach_caveat
+from holdfast.facts.redaction import mask_secrets
 from holdfast.failover.base_store import begin_writing, find_any_store
 from holdfast.observer.data_lifetime import long_lived_keys
 from holdfast.profiles.watch import parse_duration
-from holdfast.report.caveats import attach_caveat
-from holdfast.report.redaction import mask_secrets
 from holdfast.runner.feature_targets import target_of_feature
 from holdfast.runner.grammar import given, then, when
 from holdfast.scenario.traffic.traffic_guard import guard_of, start_traffic

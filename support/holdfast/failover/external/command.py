@@ -12,8 +12,8 @@ from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 
 from holdfast.base.explanation import Explanation
+from holdfast.facts.redaction import MASK, SHORTEST_SECRET, encoded_forms, redact, replace_control_characters
 from holdfast.faults.proof import FaultFailed
-from holdfast.report.redaction import MASK, SHORTEST_SECRET, encoded_forms, redact, replace_control_characters
 
 _OUTPUT_TAIL_BYTES = 32 * 1024
 _GRACE_S = 2.0  # between SIGTERM and SIGKILL

@@ -18,6 +18,8 @@ from holdfast.base.explanation import Advice, Detail, Explanation, Suggestion
 from holdfast.base.locks import exclusive_lock
 from holdfast.base.paths import cache_dir, workspace_dir
 from holdfast.base.waiting import SYSTEM_CLOCK, Clock, Deadline
+from holdfast.facts.attach import attach_text
+from holdfast.facts.caveats import attach_caveat
 from holdfast.failover import ledger
 from holdfast.failover.external.command import FailoverCommand, program_name
 from holdfast.failover.external.opt_in import UNSTOPPABLE, why_store_cannot_fail_over
@@ -30,8 +32,6 @@ from holdfast.faults.means import Means
 from holdfast.faults.proof import FaultFailed
 from holdfast.faults.spec import BaseFault, FaultSpec
 from holdfast.kube import Cluster
-from holdfast.report.attach import attach_text
-from holdfast.report.caveats import attach_caveat
 from holdfast.scenario.incident import Incident
 from holdfast.scenario.injection.hits import Hit, Whom
 from holdfast.scenario.injection.injector import warm_up

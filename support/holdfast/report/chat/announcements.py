@@ -13,8 +13,8 @@ from contextlib import contextmanager
 from pathlib import Path
 
 from holdfast.base.files import write_atomically
-from holdfast.report.folders import results_dir
-from holdfast.report.redaction import redact
+from holdfast.facts.folders import results_dir
+from holdfast.facts.redaction import redact
 
 _NOTE_SUFFIX = ".faults"
 _POLL_INTERVAL_S = 0.2

@@ -7,8 +7,9 @@ import re
 from collections.abc import Sequence
 
 from holdfast.base.explanation import CHANGE, Detail
+from holdfast.facts.outages import format_outage_duration
 from holdfast.report.issues import Issue, issues_with_status, shortened
-from holdfast.report.outages import FaultOutage, format_outage_duration, format_outage_limit
+from holdfast.report.outages import FaultOutage, format_outage_limit
 from holdfast.report.summary import disable_mentions
 from holdfast.report.verdict import RunVerdict
 

@@ -8,11 +8,12 @@ from datetime import UTC, datetime
 from typing import Any
 
 from holdfast.base.explanation import Suggestion
+from holdfast.facts.outages import PublishedOutage
+from holdfast.facts.restores import RestoreMeasurement
 from holdfast.report.changes import RunComparison, TrendPoint
 from holdfast.report.issues import Issue, issues_with_status
 from holdfast.report.model import VERDICT_BY_STATUS, PromiseReport, RunReport, ScenarioReport, headline
-from holdfast.report.outages import FaultOutage, PublishedOutage
-from holdfast.report.restores import RestoreMeasurement
+from holdfast.report.outages import FaultOutage
 from holdfast.report.verdict import RunVerdict
 
 Json = dict[str, Any]

@@ -6,9 +6,9 @@ import json
 from pathlib import Path
 
 from holdfast.base.files import write_atomically
+from holdfast.facts.redaction import redact_tree
 from holdfast.report.exports.document import Json
 from holdfast.report.exports.prometheus import to_prometheus_text
-from holdfast.report.redaction import redact_tree
 
 JSON, METRICS = "results.json", "metrics.prom"
 

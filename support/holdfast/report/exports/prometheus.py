@@ -9,9 +9,9 @@ from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping
 from datetime import datetime
 
+from holdfast.facts.redaction import replace_control_characters
 from holdfast.report.exports.document import Json
 from holdfast.report.model import VERDICTS
-from holdfast.report.redaction import replace_control_characters
 
 _Sample = tuple[str, Mapping[str, str], float | str | None]  # the metric's name, its labels and its value
 _HELP = {

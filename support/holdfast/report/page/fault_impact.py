@@ -5,16 +5,10 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Sequence
 
+from holdfast.facts.outages import PublishedOutage, describe_outage, format_outage_duration, verdict_of_bounds
 from holdfast.report.changes import RunComparison, TrendPoint
 from holdfast.report.model import RunReport, ScenarioReport, describe_lost_writes
-from holdfast.report.outages import (
-    FaultOutage,
-    PublishedOutage,
-    describe_outage,
-    format_outage_duration,
-    format_outage_limit,
-    verdict_of_bounds,
-)
+from holdfast.report.outages import FaultOutage, format_outage_limit
 from holdfast.report.page.markup import css_class_of, escape_capitalised, escape_text, link, small, table, verdict_badge
 
 _HEADINGS = ("Fault", "Downtime", "Over the runs", "Confirmed writes")

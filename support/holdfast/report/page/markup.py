@@ -6,8 +6,8 @@ import html
 import re
 from collections.abc import Iterable, Sequence
 
+from holdfast.facts.redaction import redact, replace_control_characters
 from holdfast.report.model import VERDICT_BY_STATUS, VERDICT_SYMBOLS, PromiseVerdict
-from holdfast.report.redaction import redact, replace_control_characters
 from holdfast.report.verdict import STATUS_LABELS, ScenarioResult, verdict_label
 
 

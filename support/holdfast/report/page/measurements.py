@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from holdfast.report.metrics import LatencyStats, RunUsage, WorkloadUsage
+from holdfast.facts.metrics import LatencyStats, RunUsage, WorkloadUsage
 from holdfast.report.model import RunReport, restore_rows
 from holdfast.report.page.markup import escape_text, small, table
 

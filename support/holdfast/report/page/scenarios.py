@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import base64
 
+from holdfast.facts.outages import describe_outage
 from holdfast.report.model import VERDICT_BY_STATUS, RunReport, ScenarioReport, describe_lost_writes
-from holdfast.report.outages import describe_outage
 from holdfast.report.page.markup import (
     bullets,
     css_class_of,

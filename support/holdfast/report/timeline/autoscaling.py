@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 
-from holdfast.report.attach import attach_svg
+from holdfast.facts.attach import attach_svg
+from holdfast.facts.timeline import AutoscalingTimeline, RequestLane
 from holdfast.report.timeline.canvas import ROW_PX, Canvas, draw_axis, draw_event_labels, draw_latency
-from holdfast.report.timeline.model import AutoscalingTimeline, RequestLane
 
 _TITLE = "Load, replicas and latency"
 _RATE_PX = 48

@@ -12,8 +12,8 @@ import textwrap
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 
-from holdfast.report.redaction import redact, replace_control_characters
-from holdfast.report.timeline.model import RequestLane, TimelineEvent, format_offset
+from holdfast.facts.redaction import redact, replace_control_characters
+from holdfast.facts.timeline import RequestLane, TimelineEvent, format_offset
 
 LIGHT_COLOURS = """--paper:#fff;--shade:#f4f5f7;--ink:#1f242b;--soft:#5b6470;--line:#d9dde2;--good:#1e7a46;
 --bad:#be2b20;--open:#8f5c00;--link:#1f5fa8;--served:#9bd4b2;--limit:#6b4fc8"""

@@ -8,9 +8,9 @@ from dataclasses import asdict
 from pathlib import Path
 from typing import Any
 
-from holdfast.report.attach import Attachment, attach, attach_svg, read_attached, show_paragraph
-from holdfast.report.redaction import redact_tree
-from holdfast.report.timeline.model import (
+from holdfast.facts.attach import Attachment, attach, attach_svg, read_attached, show_paragraph
+from holdfast.facts.redaction import redact_tree
+from holdfast.facts.timeline import (
     ChangeLane,
     DowntimeSpan,
     FaultTimeline,

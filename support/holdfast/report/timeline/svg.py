@@ -8,13 +8,13 @@ from __future__ import annotations
 import math
 from collections.abc import Sequence
 
-from holdfast.report.timeline.canvas import ROW_PX, Canvas, draw_axis, draw_event_labels, draw_latency
-from holdfast.report.timeline.model import (
+from holdfast.facts.timeline import (
     ChangeLane,
     DowntimeSpan,
     FaultTimeline,
     RequestLane,
 )
+from holdfast.report.timeline.canvas import ROW_PX, Canvas, draw_axis, draw_event_labels, draw_latency
 
 _BAR_PX = 18  # a bucket in which all requests had the same outcome
 _MIN_BAR_PX = 5  # so that one failure among thousands is visible

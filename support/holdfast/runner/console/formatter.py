@@ -24,11 +24,11 @@ from behave.formatter.base import Formatter
 from holdfast.base.explanation import Explanation, RunStop, labelled
 from holdfast.base.plain_text import as_explanation
 from holdfast.base.terminal import HEARTBEAT, current_activity, escape_for_terminal, write
+from holdfast.facts.redaction import redact
 from holdfast.report import formatter as report
 from holdfast.report import scenario_runs
 from holdfast.report.labels import RUN_ERROR_NAME, RUN_ERRORS_GROUP, name_of
 from holdfast.report.outcome import BROKEN, AllureOutcome, explain_error, scenario_outcome, step_outcome
-from holdfast.report.redaction import redact
 from holdfast.report.stored_explanation import explanation_in_details, redact_explanation
 from holdfast.runner import workspace
 from holdfast.runner.console.availability import POLL_INTERVAL_S, AvailabilityMonitor

@@ -7,9 +7,9 @@ from pathlib import Path
 from typing import TextIO
 
 from holdfast.base.terminal import write
+from holdfast.facts.folders import unfinished_marker_file
+from holdfast.facts.left_records import read_left_notices
 from holdfast.report import run_record
-from holdfast.report.folders import unfinished_marker_file
-from holdfast.report.left_records import read_left_notices
 
 
 def print_left_data(results: Path, stream: TextIO) -> None:

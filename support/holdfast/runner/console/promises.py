@@ -7,8 +7,9 @@ from math import inf
 from typing import Any, TextIO
 
 from holdfast.base.terminal import is_interactive_terminal, write
+from holdfast.facts.outages import PublishedOutage, describe_outage, format_outage_duration
 from holdfast.report.model import VERDICTS, PromiseReport, RunReport
-from holdfast.report.outages import FaultOutage, PublishedOutage, describe_outage, format_outage_duration
+from holdfast.report.outages import FaultOutage
 from holdfast.report.verdict import verdict_label
 from holdfast.runner.console.screen import colourize, fit_to_width, is_coloured, terminal_size_of
 

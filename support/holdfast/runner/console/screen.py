@@ -15,7 +15,7 @@ from time import monotonic
 from typing import Any, TextIO, cast
 
 from holdfast.base.terminal import HEARTBEAT, QUIET_S, escape_for_terminal, is_interactive_terminal, write
-from holdfast.report.redaction import redact
+from holdfast.facts.redaction import redact
 from holdfast.runner.console.board import ConsoleLine, ProgressBoard
 from holdfast.runner.console.events import Event
 

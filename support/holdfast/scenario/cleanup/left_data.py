@@ -9,12 +9,12 @@ import contextlib
 from collections.abc import Callable, Collection
 from dataclasses import dataclass, field, replace
 
+from holdfast.facts.caveats import attach_caveat
+from holdfast.facts.left_records import attach_left_record
+from holdfast.facts.redaction import redact
 from holdfast.kube import ApiError, NotFound
 from holdfast.observer import leftovers
 from holdfast.observer.leftovers import Leftover, LeftoverCounter, LeftoverRecord, LeftoverTracker
-from holdfast.report.caveats import attach_caveat
-from holdfast.report.left_records import attach_left_record
-from holdfast.report.redaction import redact
 from holdfast.scenario.suite import ScenarioScope
 
 

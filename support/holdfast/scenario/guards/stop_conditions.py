@@ -20,6 +20,7 @@ from urllib.parse import urlencode, urlsplit
 from holdfast.base.errors import Unknown
 from holdfast.base.stops import TrippedCondition
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
+from holdfast.facts.redaction import REDACTOR, redact, replace_control_characters
 from holdfast.kube import Cluster
 from holdfast.kube.locality import is_in_cluster
 from holdfast.kube.lookups import stored_certificates, stored_text
@@ -28,7 +29,6 @@ from holdfast.observer.agent.reading import text_contains
 from holdfast.observer.observer import AgentClient, HttpAnswer, Observer
 from holdfast.profiles import Profile
 from holdfast.profiles.stop import StopCondition
-from holdfast.report.redaction import REDACTOR, redact, replace_control_characters
 from holdfast.scenario.platform.authority import contains_credentials
 
 # The timeout for a page or for Prometheus. Faults must end within 5 s of a violation. With one reading each second,

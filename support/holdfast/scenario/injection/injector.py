@@ -16,6 +16,8 @@ from holdfast.base.expect import expect
 from holdfast.base.explanation import Detail, complaint_text
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
 from holdfast.clusters.base import NodeFaults
+from holdfast.facts.attach import attach_text
+from holdfast.facts.caveats import attach_caveat
 from holdfast.faults import history
 from holdfast.faults.base import DeniedMidway, Fault, FaultRunner, Injection, LeavesTraces, Marker
 from holdfast.faults.calls import ProxyFault
@@ -24,8 +26,6 @@ from holdfast.faults.means import spec_of
 from holdfast.faults.nodes import ClusterPowerOff, NodeFault
 from holdfast.faults.stop import Stopped
 from holdfast.profiles.stores import CACHE
-from holdfast.report.attach import attach_text
-from holdfast.report.caveats import attach_caveat
 from holdfast.scenario.cleanup.drift import ConfigSnapshot, has_no_drift_from, snapshot_config
 from holdfast.scenario.cleanup.interrupted import InterruptedWait
 from holdfast.scenario.cleanup.recovery import (

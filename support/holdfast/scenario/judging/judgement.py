@@ -16,11 +16,11 @@ from math import inf, isfinite
 from holdfast.base.errors import Unknown
 from holdfast.base.explanation import Complaint
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.report.attach import attach_table
-from holdfast.report.caveats import attach_caveat
-from holdfast.report.earlier_step import EarlierStep
-from holdfast.report.outages import PublishedOutage
-from holdfast.report.timeline.model import DowntimeSpan, TimelineEvent
+from holdfast.facts.attach import attach_table
+from holdfast.facts.caveats import attach_caveat
+from holdfast.facts.earlier_step import EarlierStep
+from holdfast.facts.outages import PublishedOutage
+from holdfast.facts.timeline import DowntimeSpan, TimelineEvent
 from holdfast.scenario.judging.outages import count_failures_since
 from holdfast.scenario.traffic import Traffic
 from holdfast.scenario.traffic.results import ReportedOutages

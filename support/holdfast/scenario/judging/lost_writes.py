@@ -7,8 +7,8 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from holdfast.report.attach import attach_text
-from holdfast.report.redaction import redact
+from holdfast.facts.attach import attach_text
+from holdfast.facts.redaction import redact
 from holdfast.scenario.incident import Incident
 from holdfast.scenario.traffic import Traffic
 from holdfast.verdicts.attempts import Attempt

@@ -7,8 +7,8 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from math import inf
 
-from holdfast.report.outages import PublishedOutage, attach_observed
-from holdfast.report.timeline.model import DowntimeSpan
+from holdfast.facts.outages import PublishedOutage, attach_observed
+from holdfast.facts.timeline import DowntimeSpan
 from holdfast.scenario.traffic import Traffic, Writers
 from holdfast.scenario.traffic.results import ReportedOutages
 from holdfast.verdicts.attempts import Attempt, Journal, start_time

@@ -8,7 +8,7 @@ from itertools import pairwise
 from math import floor, inf, isfinite
 
 from holdfast.base.hosts import is_ip_address
-from holdfast.report.timeline.model import DowntimeSpan, FaultTimeline, RequestBucket, RequestLane, TimelineEvent
+from holdfast.facts.timeline import DowntimeSpan, FaultTimeline, RequestBucket, RequestLane, TimelineEvent
 from holdfast.scenario.injection.injector import InjectedFault
 from holdfast.scenario.traffic import Traffic
 from holdfast.verdicts.attempts import Attempt, end_time

@@ -22,6 +22,7 @@ from holdfast.clients.http import (
     with_request_ids,
 )
 from holdfast.clients.sql import SqlClient
+from holdfast.facts.redaction import REDACTOR
 from holdfast.kube import Cluster, Json, NotFound
 from holdfast.kube.workloads import is_ready
 from holdfast.observer.agent.failure import NetworkFailure
@@ -31,7 +32,6 @@ from holdfast.observer.placement import CONTROL_PLANE
 from holdfast.profiles import model
 from holdfast.profiles.stores import CACHE, DATABASE
 from holdfast.profiles.subject import narrow_profile
-from holdfast.report.redaction import REDACTOR
 from holdfast.scenario.cleanup.left_data import ScenarioLeftovers
 from holdfast.scenario.inspections.refusals import KUBERNETES_REJECTIONS, RejectionReason
 from holdfast.scenario.platform.authority import WebsiteTrust

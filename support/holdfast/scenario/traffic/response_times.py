@@ -7,8 +7,8 @@ from collections.abc import Sequence
 from math import inf
 from statistics import median_low
 
-from holdfast.report.caveats import attach_caveat
-from holdfast.report.metrics import LatencyStats
+from holdfast.facts.caveats import attach_caveat
+from holdfast.facts.metrics import LatencyStats
 from holdfast.verdicts.attempts import Attempt, Journal
 
 NORMAL = "in normal operation"

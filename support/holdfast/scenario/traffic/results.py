@@ -6,7 +6,7 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from math import isfinite
 
-from holdfast.report.timeline.model import DowntimeSpan, TimelineEvent
+from holdfast.facts.timeline import DowntimeSpan, TimelineEvent
 from holdfast.verdicts.attempts import Attempt
 from holdfast.verdicts.ledger import StoredRow
 

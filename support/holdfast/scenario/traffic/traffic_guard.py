@@ -17,12 +17,12 @@ from pathlib import Path
 from holdfast.base.errors import ExitCode, Refusal, Unknown
 from holdfast.base.explanation import Explanation
 from holdfast.base.stops import overload_marker
+from holdfast.facts.caveats import attach_caveat
+from holdfast.facts.folders import results_dir
+from holdfast.facts.redaction import redact
 from holdfast.faults.base import Marker
 from holdfast.observer.agent.connection_errors import exhausted_setting
 from holdfast.observer.run import ObserverError, ProbeRun
-from holdfast.report.caveats import attach_caveat
-from holdfast.report.folders import results_dir
-from holdfast.report.redaction import redact
 from holdfast.scenario.traffic import Traffic
 from holdfast.scenario.traffic.response_times import attach_response_times
 from holdfast.scenario.traffic.slow_traffic import describe_low_rate

@@ -8,11 +8,11 @@ from functools import cached_property
 
 from holdfast.base.errors import unsafe_target
 from holdfast.clients.sql import SqlAccount, SqlClient
+from holdfast.facts.folders import is_watch_run
 from holdfast.failover.base_store import BaseStore, begin_writing
 from holdfast.failover.credentials import password_of, read_unmasked_secret, tls_of
 from holdfast.observer import presence
 from holdfast.profiles import model
-from holdfast.report.folders import is_watch_run
 from holdfast.scenario.platform.store_abilities import ConnectionLimit, ReportsConnectionLimits
 from holdfast.scenario.traffic import Traffic
 from holdfast.stores.postgres.connections import read_limits

@@ -8,8 +8,8 @@ from datetime import datetime, timedelta
 from typing import ClassVar
 
 from holdfast.base.errors import Unknown
+from holdfast.facts.inferences import attach_inference
 from holdfast.kube.lookups import find
-from holdfast.report.inferences import attach_inference
 from holdfast.scenario.inspections.results import Inspection
 from holdfast.scenario.platform.installation import Installation
 from holdfast.stores.postgres.cluster import postgres_of

@@ -7,10 +7,10 @@ from holdfast.base.explanation import Explanation
 from holdfast.clients.sql import HOST_TIMEOUT_S
 from holdfast.discovery.profile_findings import discover_store
 from holdfast.discovery.workload import DeclaredWorkload
+from holdfast.facts.caveats import attach_caveat
 from holdfast.failover.base_store import BaseStore
 from holdfast.failover.primary_service import ServiceBackends
 from holdfast.profiles.endpoints import EndpointsSection
-from holdfast.report.caveats import attach_caveat
 
 DRAFT_COMMENT = "no Service follows the primary; check that clients list these, with target_session_attrs=read-write"
 _HEADLESS_LABEL = "service.kubernetes.io/headless"  # Kubernetes sets it on the Endpoints of a headless Service

@@ -6,7 +6,7 @@ from holdfast.base.errors import Unknown
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Deadline, eventually
 from holdfast.clients.sql import Row, SqlClient, SqlError
-from holdfast.report.folders import is_watch_run
+from holdfast.facts.folders import is_watch_run
 from holdfast.scenario.platform.workloads import Pod
 from holdfast.scenario.traffic import Traffic
 from holdfast.stores.postgres.cluster import Postgres

@@ -9,10 +9,10 @@ from dataclasses import dataclass, replace
 from holdfast.base.errors import Unknown
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.clients.sql import SqlClient, SqlError
+from holdfast.facts.caveats import attach_caveat
 from holdfast.findings.finding import Finding
 from holdfast.kube.quantities import amount
 from holdfast.kube.workloads import claims_of, mount_containing
-from holdfast.report.caveats import attach_caveat
 from holdfast.scenario.platform.mounts import mount_point
 from holdfast.scenario.platform.workloads import Pod
 from holdfast.stores.postgres import rules

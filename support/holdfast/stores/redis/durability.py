@@ -11,9 +11,9 @@ from holdfast.base.errors import Broken, Unknown
 from holdfast.base.explanation import Complaint
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, is_cluster_connection_error
+from holdfast.facts.attach import attach_table
 from holdfast.failover.health_checks import reject_data_loss_risk
 from holdfast.observer.observer import ObserverError, RespError
-from holdfast.report.attach import attach_table
 from holdfast.scenario.guards.safety import require_free_space, require_test_data_allowed
 from holdfast.scenario.injection.injector import injector
 from holdfast.scenario.inspections.comparison import Comparison

@@ -10,12 +10,12 @@ from holdfast.base.errors import AccessDenied, Unknown
 from holdfast.base.explanation import Complaint
 from holdfast.base.hosts import with_port
 from holdfast.base.waiting import Deadline
+from holdfast.facts.caveats import attach_caveat
 from holdfast.failover.access import access_denied, merge_denials
 from holdfast.failover.external.store import QUERY_TIMEOUT_S, Identity, NoAnswer, OutsideStore
 from holdfast.observer.observer import RespError, ServerUnreachable
 from holdfast.observer.plan import MAX_PROBE_RUN_S, ProbePlan, StoreProbe
 from holdfast.profiles.tls import UNTRUSTED_STORE_REMEDY
-from holdfast.report.caveats import attach_caveat
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.store_abilities import ConnectionLimit, ReportsConnectionLimits
 from holdfast.scenario.traffic import DIRECT, Traffic, new_ledger

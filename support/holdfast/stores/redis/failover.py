@@ -12,9 +12,9 @@ from holdfast.base.errors import Unknown
 from holdfast.base.expect import expect
 from holdfast.base.explanation import Complaint
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
+from holdfast.facts.attach import attach_table
 from holdfast.failover.failover import Failover, require_write_downtime_within
 from holdfast.profiles.stores import CACHE
-from holdfast.report.attach import attach_table
 from holdfast.scenario.incident import Incident
 from holdfast.scenario.judging.blame import attribute_to, record_causes
 from holdfast.scenario.judging.judgement import ReportRow

@@ -10,6 +10,7 @@ from typing import Any
 from holdfast.base.english import the
 from holdfast.base.errors import Unknown, explanation_of
 from holdfast.base.ownership import owns_value, run_of
+from holdfast.facts.caveats import attach_caveat
 from holdfast.failover.writers import PEER_PROBE_PATTERN
 from holdfast.kube import ApiError
 from holdfast.observer.agent.ledger_ids import KEY_TTL_S
@@ -17,7 +18,6 @@ from holdfast.observer.data_lifetime import key_ttl_s
 from holdfast.observer.leftovers import Leftover, LeftoverCounter
 from holdfast.observer.observer import ObserverError, RespError
 from holdfast.observer.plan import MAX_PROBE_RUN_S
-from holdfast.report.caveats import attach_caveat
 from holdfast.scenario.guards.safety import MEMBER_QUERY_TIMEOUT_S
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.traffic import DIRECT, Traffic

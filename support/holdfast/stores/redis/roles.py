@@ -12,9 +12,9 @@ from hamcrest import equal_to
 from holdfast.base.errors import Unknown
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
+from holdfast.facts.attach import attach_table
 from holdfast.kube import ApiError
 from holdfast.observer.observer import ObserverError, RespError
-from holdfast.report.attach import attach_table
 from holdfast.scenario.injection.injector import injector
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import Pod, PodLoss

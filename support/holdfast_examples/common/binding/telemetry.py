@@ -10,8 +10,8 @@ from typing import Any
 
 from holdfast import Deadline, HttpResponse, Installation, Pod, World, throughout
 from holdfast.checks.web import logs, metrics, request_ids, request_logs, secrets_in_logs
+from holdfast.facts.redaction import encoded_forms
 from holdfast.plugin.checks import TimedResponses
-from holdfast.report.redaction import encoded_forms
 from holdfast.scenario.platform.installation import Versions
 from holdfast_examples.common.binding import log_checks
 from holdfast_examples.common.binding.log_checks import LogFormat

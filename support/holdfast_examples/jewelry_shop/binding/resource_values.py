@@ -16,9 +16,9 @@ from holdfast import Broken, Explanation, Unknown, World, expect
 from holdfast.checks.autoscaler import autoscaler
 from holdfast.checks.inspections import assert_no_differences
 from holdfast.checks.quota import quota
+from holdfast.facts.caveats import attach_caveat
 from holdfast.kube.quantities import amount
 from holdfast.profiles import Profile
-from holdfast.report.caveats import attach_caveat
 
 
 @dataclass(frozen=True, slots=True)

@@ -7,9 +7,9 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 
+from holdfast.facts.metrics import LatencyStats
+from holdfast.facts.outages import PublishedOutage
 from holdfast.plugin.traffic import Attempt
-from holdfast.report.metrics import LatencyStats
-from holdfast.report.outages import PublishedOutage
 from holdfast.scenario.traffic.response_times import summarise_response_times
 from holdfast.verdicts.attempts import latest_streak
 

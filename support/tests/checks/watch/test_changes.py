@@ -13,9 +13,9 @@ from holdfast.checks.watch.changes.log import ChangeLog, LoggedChange
 from holdfast.checks.watch.changes.recorder import ChangeRecorder
 from holdfast.checks.watch.changes.report import with_changes
 from holdfast.checks.watch.changes.states import Owner
+from holdfast.facts.timeline import FaultTimeline
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import Unreachable, error_for
-from holdfast.report.timeline.model import FaultTimeline
 from holdfast.report.timeline.storage import _parse_timeline
 from holdfast.report.timeline.svg import draw_timeline
 from support.tests.patience import HUNG_S

@@ -21,9 +21,9 @@ from holdfast.checks.watch.command import CommandSpec, TeamCommand
 from holdfast.checks.watch.output import KEPT_CHARACTERS
 from holdfast.clusters.choice import ClusterChoice
 from holdfast.commands.watch.coordinator import CoordinatedChange, Coordinator
+from holdfast.facts.commands import read_commands, record_file
 from holdfast.kube.kubeconfig import read
 from holdfast.observer import presence
-from holdfast.report.commands import read_commands, record_file
 from support.tests.patience import HUNG_S
 
 pytestmark = pytest.mark.process

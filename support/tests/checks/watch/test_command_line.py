@@ -16,9 +16,9 @@ from holdfast import cli
 from holdfast.base.errors import ExitCode
 from holdfast.commands.watch.plan import describe_omissions, plan_traffic
 from holdfast.commands.watch.run import Watch, exit_code
+from holdfast.facts.commands import CommandRecord, Outcome
 from holdfast.profiles import Profile, load_profile
 from holdfast.profiles.watch import WatchLimits, parse_duration
-from holdfast.report.commands import CommandRecord, Outcome
 
 PROFILE = """
 promises: [web]

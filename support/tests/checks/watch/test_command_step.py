@@ -14,9 +14,9 @@ from holdfast.base import interrupts
 from holdfast.base.errors import Refusal, Skipped, Unknown
 from holdfast.checks.watch import command_step
 from holdfast.checks.watch.change import ChangeResult, WatchedChange
+from holdfast.facts.commands import has_failed_command, read_commands
 from holdfast.faults.stop import Stopped
 from holdfast.profiles import Profile
-from holdfast.report.commands import has_failed_command, read_commands
 from holdfast.scenario.suite import OncePerRun
 from holdfast.scenario.traffic import Writers
 from holdfast.scenario.world import World

@@ -9,7 +9,7 @@ from unittest.mock import MagicMock
 import pytest
 
 from holdfast.checks.watch.masking import CommandMasker
-from holdfast.report.stored_secrets import read_secrets
+from holdfast.facts.stored_secrets import read_secrets
 
 SECRET = "tiger4lily"
 

@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 
+from holdfast.facts.folders import RUN_DIR_VARIABLE
 from holdfast.observer.agent.pace import RateController
-from holdfast.report.folders import RUN_DIR_VARIABLE
 from support.tests.journeys.closed_loop import closed_loop
 
 

@@ -14,12 +14,12 @@ from holdfast.base.limits import Limits
 from holdfast.base.stops import StopMarker
 from holdfast.checks.web import soak_test
 from holdfast.checks.workloads import replacement, rollout
+from holdfast.facts.folders import RUN_DIR_VARIABLE, results_dir
 from holdfast.faults.pods import PodDeleted
 from holdfast.faults.releases import RolloutFault
 from holdfast.observer.agent import ramp, runs
 from holdfast.observer.observer import Observer
 from holdfast.observer.plan import HttpProbe, ProbePlan
-from holdfast.report.folders import RUN_DIR_VARIABLE, results_dir
 from holdfast.runner import lifecycle
 from holdfast.scenario import traffic
 from holdfast.scenario.injection.injector import injector, warm_up

@@ -7,11 +7,11 @@ from typing import Any
 
 from behave import given, then, when
 
-from holdfast.report.attach import attach_all, attach_measurements, attach_svg, attach_text
+from holdfast.facts.attach import attach_all, attach_measurements, attach_svg, attach_text
+from holdfast.facts.metrics import LatencyStats
+from holdfast.facts.outages import PublishedOutage
+from holdfast.facts.timeline import DowntimeSpan, FaultTimeline, RequestBucket, RequestLane, TimelineEvent
 from holdfast.report.diagnostics import collect_diagnostics
-from holdfast.report.metrics import LatencyStats
-from holdfast.report.outages import PublishedOutage
-from holdfast.report.timeline.model import DowntimeSpan, FaultTimeline, RequestBucket, RequestLane, TimelineEvent
 from holdfast.report.timeline.svg import draw_timeline
 
 

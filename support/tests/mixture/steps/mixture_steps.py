@@ -10,8 +10,8 @@ from typing import Any
 from behave import given, then, when
 
 from holdfast.base.errors import ExitCode, Refusal, Unknown
+from holdfast.facts.attach import attach_json, attach_text
 from holdfast.kube.errors import Forbidden, Unreachable
-from holdfast.report.attach import attach_json, attach_text
 
 # In parts: the line of code that raises an error is shown in its trace.
 SECRET = "hunter" + "22"

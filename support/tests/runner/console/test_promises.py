@@ -5,9 +5,10 @@ from __future__ import annotations
 import io
 
 from holdfast.base.catalogue import Promise
+from holdfast.facts.outages import PublishedOutage
+from holdfast.facts.restores import RestoreMeasurement
 from holdfast.report.model import ScenarioReport, build_run_report
-from holdfast.report.outages import FaultOutage, PublishedOutage
-from holdfast.report.restores import RestoreMeasurement
+from holdfast.report.outages import FaultOutage
 from holdfast.report.verdict import PromiseResults, RunVerdict, ScenarioResult
 from holdfast.runner.console.promises import print_table
 

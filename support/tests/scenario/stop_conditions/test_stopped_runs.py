@@ -34,7 +34,7 @@ from types import SimpleNamespace
 from unittest.mock import MagicMock
 from holdfast.base.stops import StopMarker, TrippedCondition
 from holdfast.faults import stop
-from holdfast.report.folders import results_dir
+from holdfast.facts.folders import results_dir
 from holdfast.runner import lifecycle
 from holdfast.runner.hooks import after_scenario, after_step
 stop.EVERY_S = 0.05

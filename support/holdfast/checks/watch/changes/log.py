@@ -11,7 +11,7 @@ from typing import NamedTuple
 
 from holdfast.base.english import counted
 from holdfast.checks.watch.changes.differences import Change, ChangeKind
-from holdfast.report.timeline.model import TimelineEvent
+from holdfast.facts.timeline import TimelineEvent
 
 NODES = "Nodes"
 UNRELATED = "Unrelated workloads"

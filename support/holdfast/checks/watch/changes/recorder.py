@@ -29,10 +29,10 @@ from holdfast.checks.watch.changes.states import (
     pod_state,
     workload_state,
 )
+from holdfast.facts.timeline import EventKind, TimelineEvent
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import Forbidden, NotFound
 from holdfast.kube.kinds import Json
-from holdfast.report.timeline.model import EventKind, TimelineEvent
 from holdfast.scenario.world import World
 
 QUIET_S = 5.0  # controllers react late

@@ -6,9 +6,9 @@ from dataclasses import replace
 
 from holdfast.checks.watch.changes.differences import ChangeKind
 from holdfast.checks.watch.changes.log import ChangeGroup, ChangeLog, LoggedChange
-from holdfast.report.attach import attach_table, attach_text
-from holdfast.report.caveats import attach_caveat
-from holdfast.report.timeline.model import ChangeLane, FaultTimeline, TimelineEvent, format_offset
+from holdfast.facts.attach import attach_table, attach_text
+from holdfast.facts.caveats import attach_caveat
+from holdfast.facts.timeline import ChangeLane, FaultTimeline, TimelineEvent, format_offset
 
 _ATTACHMENT = "What changed"
 _MAX_EVENTS = 5  # changes with a label in the drawing, and a line in its caption

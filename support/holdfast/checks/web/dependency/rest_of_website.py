@@ -12,8 +12,8 @@ from holdfast.base.explanation import Explanation
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Deadline
 from holdfast.checks.web.dependency.outage import INDEPENDENT_PROBE
+from holdfast.facts.attach import attach_table
 from holdfast.faults.node_agent.dependency import DependencyDisturbed
-from holdfast.report.attach import attach_table
 from holdfast.scenario.incident import Incident, incident_of
 from holdfast.scenario.world import World
 from holdfast.verdicts.attempts import Attempt

@@ -12,11 +12,11 @@ from holdfast.base.explanation import Explanation
 from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.checks.web.jobs.watch import BackgroundJob, JobTracker, background_settings
 from holdfast.checks.workloads import rollout
+from holdfast.facts.caveats import attach_caveat
 from holdfast.faults import means
 from holdfast.faults.crashes import PodsKilled
 from holdfast.faults.crashes.sigkill import KILLED
 from holdfast.kube import Json
-from holdfast.report.caveats import attach_caveat
 from holdfast.scenario.injection.hits import Hit, Whom
 from holdfast.scenario.injection.injector import injector, warm_up
 from holdfast.scenario.platform.installation import Installation

@@ -10,8 +10,8 @@ from holdfast.base.explanation import Explanation, look_at
 from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.checks.web.jobs.interruption import WorkerInterruption
 from holdfast.checks.web.jobs.watch import MIN_JOBS, BackgroundJob, JobTracker
-from holdfast.report.attach import attach_table
-from holdfast.report.caveats import attach_caveat
+from holdfast.facts.attach import attach_table
+from holdfast.facts.caveats import attach_caveat
 from holdfast.scenario.world import World
 
 _MAX_IDS_SHOWN = 5

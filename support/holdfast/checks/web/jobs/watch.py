@@ -13,6 +13,7 @@ from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
 from holdfast.checks.web.observer_blocked import require_observer_not_blocked
 from holdfast.checks.web.pages import open_page
 from holdfast.checks.web.site import SiteInstallation
+from holdfast.facts.caveats import attach_caveat
 from holdfast.journeys import repeated, script
 from holdfast.journeys.customer import Session
 from holdfast.journeys.repeated import JourneyTraffic
@@ -20,7 +21,6 @@ from holdfast.journeys.script import Script
 from holdfast.observer.observer import ObserverError
 from holdfast.profiles.background import Background
 from holdfast.profiles.website import Journey
-from holdfast.report.caveats import attach_caveat
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.traffic import traffic_guard
 from holdfast.scenario.world import World

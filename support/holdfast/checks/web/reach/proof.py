@@ -11,10 +11,10 @@ from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.checks.web.reach.counters import COMMAND, TcpState, parse_tcp_state, proven_receivers
 from holdfast.checks.web.reach.routing import Routing, infer_routing
 from holdfast.checks.web.visitors import PageTraffic
+from holdfast.facts.attach import attach_text
+from holdfast.facts.inferences import attach_inference
 from holdfast.journeys.repeated import JourneyTraffic
 from holdfast.kube import Json
-from holdfast.report.attach import attach_text
-from holdfast.report.inferences import attach_inference
 from holdfast.scenario.guards.pod_data.scan import exec_output
 from holdfast.scenario.injection.disturbances import observers_on
 from holdfast.scenario.injection.injector import warm_up

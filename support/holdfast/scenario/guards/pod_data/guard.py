@@ -7,6 +7,7 @@ from dataclasses import dataclass, field
 from functools import cache
 
 from holdfast.base.errors import Unknown
+from holdfast.facts.caveats import attach_caveat
 from holdfast.faults.base import Fault
 from holdfast.faults.means import effects_of
 from holdfast.faults.releases import RolloutFault
@@ -14,7 +15,6 @@ from holdfast.faults.sizes import ReplicasSet
 from holdfast.findings.finding import Finding
 from holdfast.kube import Json, NotFound
 from holdfast.kube.workloads import mounts_only_ephemeral
-from holdfast.report.caveats import attach_caveat
 from holdfast.scenario.guards.decisions import application_stops, may_restart
 from holdfast.scenario.guards.pod_data.evidence import POD_VOLUMES, Application, PodDataAssessor, Storage, storage_of
 from holdfast.scenario.platform.workloads import Workload, WorkloadReader, read_pod

@@ -13,15 +13,15 @@ from holdfast.base.errors import Broken, ExitCode, Refusal, Unknown
 from holdfast.base.inferred import mark_inferred
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
 from holdfast.clients.sql import SqlAccount, SqlClient, SqlError
+from holdfast.facts.attach import attach_measurements
+from holdfast.facts.inferences import attach_inference
+from holdfast.facts.restores import RestoreMeasurement
 from holdfast.failover.external.store import OutsideStore
 from holdfast.faults import means
 from holdfast.faults.copies import RestoredCopyFault, check_restore_namespace
 from holdfast.findings.finding import Finding
 from holdfast.kube import ApiError
 from holdfast.observer.run import ObserverError
-from holdfast.report.attach import attach_measurements
-from holdfast.report.inferences import attach_inference
-from holdfast.report.restores import RestoreMeasurement
 from holdfast.scenario.injection.hits import Hit, Hits, Whom
 from holdfast.scenario.injection.injector import injector
 from holdfast.scenario.traffic import DIRECT, traffic_guard

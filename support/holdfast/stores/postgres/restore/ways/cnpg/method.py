@@ -9,6 +9,7 @@ from dataclasses import replace
 
 from holdfast.base.errors import Unknown
 from holdfast.clients.sql import SqlAccount
+from holdfast.facts.redaction import REDACTOR
 from holdfast.faults.copies import check_restore_namespace
 from holdfast.faults.copies.refusals import reject_restore
 from holdfast.findings.change import Change
@@ -16,7 +17,6 @@ from holdfast.findings.commands import patch
 from holdfast.findings.finding import Finding
 from holdfast.kube import Json
 from holdfast.kube.lookups import find, stored_text
-from holdfast.report.redaction import REDACTOR
 from holdfast.stores.postgres.accounts import PostgresBase
 from holdfast.stores.postgres.restore import rules, wal
 from holdfast.stores.postgres.restore.restore_method import ArchiveState, CopyPlan, LossWindow

@@ -18,12 +18,12 @@ from holdfast.base.explanation import Explanation
 from holdfast.base.paths import workspace_dir
 from holdfast.base.text import NotUtf8, decode
 from holdfast.clients.sql import SqlAccount
+from holdfast.facts.redaction import REDACTOR
 from holdfast.faults.copies.objects import pod_in
 from holdfast.findings.finding import Finding
 from holdfast.kube import Json
 from holdfast.profiles.stores import Rules
 from holdfast.profiles.values import NameOrEmpty
-from holdfast.report.redaction import REDACTOR
 from holdfast.stores.postgres.accounts import PostgresBase
 from holdfast.stores.postgres.restore import rules, schedule, wal
 from holdfast.stores.postgres.restore.restore_method import ArchiveState, CopyPlan, LossWindow, RestoreMethodKind

@@ -10,13 +10,13 @@ from typing import NoReturn
 
 from holdfast.base.errors import ExitCode, Refusal, Unknown
 from holdfast.clients.sql import SqlAccount, SqlError
+from holdfast.facts.redaction import REDACTOR
 from holdfast.findings.finding import Finding
 from holdfast.kube import Json
 from holdfast.kube.lookups import find
 from holdfast.kube.quantities import amount
 from holdfast.kube.workloads import claims_of, is_finished
 from holdfast.observer.install import NAMESPACE
-from holdfast.report.redaction import REDACTOR
 from holdfast.stores.postgres.accounts import PostgresBase
 from holdfast.stores.postgres.restore import rules, schedule
 from holdfast.stores.postgres.restore.restore_method import ArchiveState, CopyPlan, LossWindow

@@ -8,8 +8,8 @@ from pathlib import Path
 from typing import Any
 
 from holdfast.base.inferred import mark_inferred
-from holdfast.report.attach import attach_json, read_attached, show_paragraph
-from holdfast.report.caveats import attach_caveat
+from holdfast.facts.attach import attach_json, read_attached, show_paragraph
+from holdfast.facts.caveats import attach_caveat
 
 _ATTACHMENT = "Inferred, not measured"
 

@@ -6,8 +6,8 @@ import json
 from dataclasses import asdict
 from pathlib import Path
 
+from holdfast.facts.attach import attach_json, read_attached
 from holdfast.observer import leftovers
-from holdfast.report.attach import attach_json, read_attached
 
 _ATTACHMENT_NAME = "Test data that was left"
 

@@ -7,7 +7,7 @@ from dataclasses import asdict, dataclass
 from pathlib import Path
 from typing import Any
 
-from holdfast.report.attach import attach_json, read_attached
+from holdfast.facts.attach import attach_json, read_attached
 
 _ATTACHMENT_NAME = "Requests during the change"
 

@@ -10,7 +10,7 @@ from typing import Any, Literal
 
 from holdfast.base.explanation import labelled
 from holdfast.base.inferred import mark_inferred, mark_inferred_briefly
-from holdfast.report.attach import attach_json, read_attached
+from holdfast.facts.attach import attach_json, read_attached
 from holdfast.verdicts.restore import DurationBounds, LimitResult, format_time_span
 
 RestoreQuantity = Literal["time", "loss"]
