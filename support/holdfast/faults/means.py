@@ -12,6 +12,7 @@ from holdfast.faults import effects
 from holdfast.faults.base import Fault
 from holdfast.faults.calls import ProxyFault
 from holdfast.faults.copies.fault import RestoredCopyFault
+from holdfast.faults.crashes import PodsKilled, ProcessesKilled
 from holdfast.faults.drain import NodeDrained
 from holdfast.faults.effects import Effects
 from holdfast.faults.load import LoadSpikeFault
@@ -19,11 +20,12 @@ from holdfast.faults.node_agent.dependency import DependencyDisturbed
 from holdfast.faults.node_agent.effects import ContainersFrozen, PacketsDelayed, PodsCutOff, VolumesFilled
 from holdfast.faults.node_agent.pressure import CpuStarved, MemoryExhausted
 from holdfast.faults.nodes import NODE_FAULT_SPECS, ClusterPowerOff, NodeFailure
-from holdfast.faults.pods import DELETE_PODS, PodDeleted, PodsDeleted, PodsEvicted, dry_run_deletion
+from holdfast.faults.pods import PodDeleted, PodsDeleted, PodsEvicted
 from holdfast.faults.policies import PolicyPartition
+from holdfast.faults.processes import ProcessesFrozen
 from holdfast.faults.releases import RolloutFault
 from holdfast.faults.sizes import ReplicasSet, ScaledDown
-from holdfast.faults.spec import EXEC_IN_PODS, FaultSpec, OptIn
+from holdfast.faults.spec import FaultSpec, OptIn
 from holdfast.faults.volumes import VolumeFull
 
 
@@ -82,36 +84,15 @@ def effects_of(fault: Fault) -> Effects:
 
 
 # Lost pods
-CRASH = Means.of(
-    FaultSpec(
-        kind="processes-killed",
-        mechanism="exec or ephemeral container (SIGKILL)",
-        effects=effects.CRASHES_CONTAINER,
-        permissions=(EXEC_IN_PODS,),
-    )
-)
-KILL = Means.of(
-    FaultSpec(
-        kind="pods-killed",
-        mechanism="exec or ephemeral container (SIGKILL), API (delete)",
-        effects=effects.KILLS_POD,
-        permissions=(EXEC_IN_PODS, DELETE_PODS),
-        dry_run=dry_run_deletion,
-    )
-)
+CRASH = Means.of(ProcessesKilled.spec)
+KILL = Means.of(PodsKilled.spec)
 DELETE = Means.of(PodDeleted.spec, PodsDeleted.spec)
 EVICT = Means.of(PodsEvicted.spec)
 
 # Frozen processes
-_FROZEN = FaultSpec(
-    kind="processes-frozen",
-    mechanism="exec (SIGSTOP)",
-    effects=effects.FREEZES_CONTAINER,
-    permissions=(EXEC_IN_PODS,),
-)
-FREEZE = Means.of(_FROZEN, ContainersFrozen.spec, mechanism="exec (SIGSTOP), or node agent if allowed")
-FREEZE_PROCESS = Means.of(_FROZEN)  # the container's other processes keep running
-FREEZE_MANAGER = Means.of(_FROZEN, mechanism="exec (SIGSTOP, failover manager)")
+FREEZE = Means.of(ProcessesFrozen.spec, ContainersFrozen.spec, mechanism="exec (SIGSTOP), or node agent if allowed")
+FREEZE_PROCESS = Means.of(ProcessesFrozen.spec)  # the container's other processes keep running
+FREEZE_MANAGER = Means.of(ProcessesFrozen.spec, mechanism="exec (SIGSTOP, failover manager)")
 
 # CPU, memory and disks
 STARVE = Means.of(CpuStarved.spec)

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field, replace
+from enum import StrEnum
 
 from hamcrest import empty, equal_to
 
 from holdfast.base.waiting import Deadline
 from holdfast.clusters.base import NodeFaults
 from holdfast.faults import effects
-from holdfast.faults.choice import FaultChoice
 from holdfast.faults.guards import require_safe_node
 from holdfast.faults.intents import ByPlatform, Remedy
 from holdfast.faults.proof import FaultFailed, wait_for_evidence
@@ -23,7 +23,7 @@ from holdfast.kube.workloads import is_ready
 _NODE_FAILURE_TAINTS = ("node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable")
 
 
-class NodeFailure(FaultChoice):
+class NodeFailure(StrEnum):
     """How a node fails."""
 
     POWER_OFF = "power-off"
@@ -61,15 +61,12 @@ class NodeFault(BaseFault):
     node_faults: NodeFaults
     machine: str
     seconds: float
-    failure: NodeFailure | str
+    failure: NodeFailure
     namespace: str = field(default="", init=False)
-
-    def __post_init__(self) -> None:
-        self.failure = NodeFailure.parse(self.failure)
 
     @property
     def spec(self) -> FaultSpec:
-        return NODE_FAULT_SPECS[NodeFailure.parse(self.failure)]
+        return NODE_FAULT_SPECS[self.failure]
 
     @property
     def target(self) -> str:
@@ -114,8 +111,7 @@ class NodeFault(BaseFault):
     def _provider_calls(self) -> _ProviderCalls:
         """Return the provider's functions for this failure."""
         provider = self.node_faults
-        failure = NodeFailure.parse(self.failure)
-        match failure:
+        match self.failure:
             case NodeFailure.POWER_OFF:
                 return _ProviderCalls(provider.power_off, provider.power_on, "power_on", provider.is_powered)
             case NodeFailure.CUT_OFF:

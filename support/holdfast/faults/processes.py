@@ -12,15 +12,15 @@ from hamcrest import equal_to, not_
 from holdfast.base.errors import unsafe_target
 from holdfast.base.explanation import Explanation
 from holdfast.base.waiting import Deadline
-from holdfast.faults import scripts
+from holdfast.faults import effects, scripts
 from holdfast.faults.intents import InContainer, Remedy
 from holdfast.faults.proof import FaultFailed, wait_for_evidence
 from holdfast.faults.scripts import Processes
+from holdfast.faults.spec import EXEC_IN_PODS, BaseFault, FaultSpec
 from holdfast.kube import Json
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import ApiError, NotFound
 from holdfast.kube.execution import ExecResult
-from holdfast.kube.rbac import Permission
 from holdfast.kube.workloads import is_ready
 
 _COMMAND_TIMEOUT_S = 10.0  # the commands take milliseconds
@@ -45,8 +45,8 @@ class ContainerRef:
         return f"{self.namespace}/{self.pod}"
 
 
-class ExecFault:
-    """Mixin for faults that exec into one container."""
+class ExecFault(BaseFault):
+    """The base class of faults that exec into one container."""
 
     __slots__ = ()
     place: ContainerRef
@@ -54,9 +54,6 @@ class ExecFault:
     @property
     def namespace(self) -> str:
         return self.place.namespace
-
-    def rights(self) -> Sequence[Permission]:
-        return [Permission("create", "pods", self.namespace, "exec")]
 
 
 @dataclass(frozen=True, slots=True)
@@ -69,14 +66,20 @@ class ContainerState:
 
 
 @dataclass(slots=True)
-class ProcessesFrozen:
+class ProcessesFrozen(BaseFault):
     """Sends SIGSTOP to processes in one or more pods. A timer set in each pod first resumes them after `seconds`."""
+
+    spec = FaultSpec(
+        kind="processes-frozen",
+        mechanism="exec (SIGSTOP)",
+        effects=effects.FREEZES_CONTAINER,
+        permissions=(EXEC_IN_PODS,),
+    )
 
     places: Sequence[ContainerRef]
     processes: Sequence[Processes]
     seconds: float
     timing: Callable[[], None] = field(default=lambda: None, kw_only=True, compare=False)  # waits for the right moment
-    kind: str = field(default="processes-frozen", init=False)
     _uids: dict[ContainerRef, str] = field(default_factory=dict, init=False)
     _pids: dict[ContainerRef, list[int]] = field(default_factory=dict, init=False)
 
@@ -87,9 +90,6 @@ class ProcessesFrozen:
     @property
     def namespace(self) -> str:
         return self.places[0].namespace
-
-    def rights(self) -> Sequence[Permission]:
-        return [Permission("create", "pods", self.namespace, "exec")]
 
     def precheck(self, cluster: Cluster) -> str:
         """Raise Refusal unless all pods are Ready. Save their uids, and return a description of their state."""

@@ -14,7 +14,7 @@ from holdfast.faults.intents import InContainer, Remedy
 from holdfast.faults.node_agent.program import mounts
 from holdfast.faults.processes import ContainerRef, ExecFault, container_state
 from holdfast.faults.proof import FaultFailed, wait_for_evidence
-from holdfast.faults.spec import EXEC_IN_PODS, BaseFault, FaultSpec
+from holdfast.faults.spec import EXEC_IN_PODS, FaultSpec
 from holdfast.kube import Json
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import ApiError
@@ -55,7 +55,7 @@ class _DiskUsage:
 
 
 @dataclass(slots=True)
-class VolumeFull(ExecFault, BaseFault):
+class VolumeFull(ExecFault):
     """Fills the PVC that a container mounts at `folder`, for `seconds`.
 
     The PVC must have a file system of its own, or this could fill the node's disk or other volumes.

@@ -1,5 +1,7 @@
 """A fault is one record. The guards, `holdfast profile check` and `holdfast rights` all follow from it."""
 
+import importlib
+import re
 from dataclasses import replace
 from types import SimpleNamespace
 from unittest import mock
@@ -7,6 +9,7 @@ from unittest import mock
 import pytest
 
 from holdfast.base.errors import Refusal, Skipped
+from holdfast.base.paths import shipped_dir
 from holdfast.commands.profile_check.fault_plan.admission import Admission
 from holdfast.commands.profile_check.fault_plan.blocking_findings import blocking_finding_codes
 from holdfast.faults import effects, means, pods
@@ -50,6 +53,16 @@ def is_refused(world, fault):
     except Refusal:
         return True
     return False
+
+
+def test_every_shipped_fault_is_a_base_fault():
+    root = shipped_dir() / "support"
+    classes = []
+    for file in (*root.glob("holdfast/**/*.py"), *root.glob("holdfast_examples/*/binding/**/*.py")):
+        if re.search(r"def verify_injected", file.read_text(encoding="utf-8")):
+            module = importlib.import_module(".".join(file.relative_to(root).with_suffix("").parts))
+            classes += [value for value in vars(module).values() if "verify_injected" in getattr(value, "__dict__", ())]
+    assert {cls.__name__ for cls in classes if not issubclass(cls, BaseFault)} == {"Fault"}
 
 
 def test_a_fault_without_a_record_cannot_be_created():

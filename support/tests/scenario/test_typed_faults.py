@@ -10,7 +10,6 @@ from unittest.mock import MagicMock
 import pytest
 
 from holdfast.base.errors import Skipped, Unknown
-from holdfast.checks.autoscaler import manual_scaling
 from holdfast.failover import failures
 from holdfast.faults import means
 from holdfast.faults.base import Fault
@@ -18,7 +17,6 @@ from holdfast.faults.crashes import PodsKilled, ProcessesKilled
 from holdfast.faults.nodes import NodeFailure, NodeFault
 from holdfast.faults.pods import PodDeleted
 from holdfast.runner.vocabulary import phrases_by_type
-from holdfast.scenario.injection import lost_nodes
 from holdfast.scenario.injection.hits import Whom
 from holdfast.scenario.injection.victim import Victim, incident_action
 from holdfast.scenario.platform.workloads import Pod, PodLoss, Workload
@@ -129,19 +127,18 @@ def test_no_member_is_frozen_that_an_earlier_release_spared(incident: MagicMock,
 
 
 @pytest.mark.parametrize(
-    ("failure", "old_string", "method"),
+    ("failure", "kind", "method"),
     [
-        (NodeFailure.POWER_OFF, "power-off", "power_off"),
-        (NodeFailure.CUT_OFF, "cut-off", "cut_off"),
-        (NodeFailure.FREEZE, "freeze", "freeze"),
+        (NodeFailure.POWER_OFF, "machine-power-off", "power_off"),
+        (NodeFailure.CUT_OFF, "machine-cut-off", "cut_off"),
+        (NodeFailure.FREEZE, "machine-freeze", "freeze"),
     ],
 )
-def test_a_node_fails_as_its_old_string_says(failure: NodeFailure, old_string: str, method: str) -> None:
+def test_a_node_fails_as_its_fault_says(failure: NodeFailure, kind: str, method: str) -> None:
     provider = MagicMock()
-    fault = NodeFault(provider, "node-1", 9, failure=old_string)
+    fault = NodeFault(provider, "node-1", 9, failure)
     fault.inject(MagicMock())
-    assert fault.failure is failure
-    assert fault.kind == f"machine-{old_string}"
+    assert fault.kind == kind
     getattr(provider, method).assert_called_once_with("node-1", back_after=9)
 
 
@@ -150,12 +147,9 @@ def test_a_node_fails_as_its_old_string_says(failure: NodeFailure, old_string: s
     [
         (lambda value: Workload(MagicMock(), "database").lost(POD, value), "PodLoss.SHUTDOWN"),
         (lambda value: PodLoss.for_means(means.Means(value)), "PodLoss.CRASH"),
-        (lambda value: NodeFault(MagicMock(), "node-1", 9, value), "NodeFailure.CUT_OFF"),
-        (lambda value: lost_nodes.node_loss_fault(NO_WORLD, "node-1", 9, value), "NodeFailure.POWER_OFF"),
         (lambda value: failures.freeze(NO_WORLD, "database", value, 9), "Whom.PRIMARY"),
         (lambda value: failures.freeze_members(NO_WORLD, "database", value, 9), "Whom.ONE"),
         (lambda value: failures.freeze_follower(NO_WORLD, "database", value, 9), "ReplicaRole.OTHER"),
-        (lambda value: manual_scaling.scale_out_of_bounds(NO_WORLD, value), "WrongSize.TOO_FEW"),
     ],
 )
 def test_an_unknown_string_is_an_error_with_a_remedy(select: Callable[[str], object], suggestion: str) -> None:

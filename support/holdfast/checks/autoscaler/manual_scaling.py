@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
+from enum import StrEnum
 
 from holdfast.base.errors import Unknown
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.checks.autoscaler.autoscaler import autoscaled_workload, autoscaler_namespace, requested_cores
 from holdfast.checks.autoscaler.samples import Sampler, ScalingSample
-from holdfast.faults.choice import FaultChoice
 from holdfast.faults.sizes import ReplicasSet
 from holdfast.profiles.workload import Autoscaler
 from holdfast.report.attach import attach_measurements
@@ -17,7 +17,7 @@ from holdfast.scenario.injection.injector import injector
 from holdfast.scenario.world import World
 
 
-class WrongSize(FaultChoice):
+class WrongSize(StrEnum):
     """Which of the autoscaler's bounds a manual scaling crosses."""
 
     TOO_FEW = "few"
@@ -35,7 +35,6 @@ class ManualScale:
 
 def scale_out_of_bounds(world: World, side: WrongSize) -> ManualScale:
     """Scale the application to one replica outside the autoscaler's bounds."""
-    side = WrongSize.parse(side)
     system = world.installation
     bounds = system.profile.autoscaler
     size = bounds.min - 1 if side is WrongSize.TOO_FEW else bounds.max + 1

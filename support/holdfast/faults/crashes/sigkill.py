@@ -16,14 +16,15 @@ from hamcrest import equal_to
 
 from holdfast.base.errors import unsafe_target
 from holdfast.base.waiting import Deadline
-from holdfast.faults import scripts
+from holdfast.faults import effects, scripts
 from holdfast.faults.base import NothingToRevert
 from holdfast.faults.crashes import agent, ephemeral
 from holdfast.faults.intents import ByItself, Remedy
-from holdfast.faults.pods import FORCED_GRACE_PERIOD_S
+from holdfast.faults.pods import DELETE_PODS, FORCED_GRACE_PERIOD_S, dry_run_deletion
 from holdfast.faults.processes import ContainerRef, ExecFault, container_state, execute, why_cannot_signal
 from holdfast.faults.proof import FaultFailed, wait_for_evidence
 from holdfast.faults.scripts import Processes
+from holdfast.faults.spec import EXEC_IN_PODS, BaseFault, FaultSpec
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import ApiError
 from holdfast.kube.kinds import Json
@@ -37,12 +38,19 @@ _KUBELET_REPORT_S = 30.0  # how long the kubelet may take to report that a conta
 
 
 @dataclass(slots=True)
-class PodsKilled(NothingToRevert):
+class PodsKilled(BaseFault, NothingToRevert):
     """Kills every container of these pods at once, including sidecars, and then deletes the pods."""
+
+    spec = FaultSpec(
+        kind="pods-killed",
+        mechanism="exec or ephemeral container (SIGKILL), API (delete)",
+        effects=effects.KILLS_POD,
+        permissions=(Permission("list", "pods"), EXEC_IN_PODS, DELETE_PODS),
+        dry_run=dry_run_deletion,
+    )
 
     namespace: str
     pods: Sequence[str]
-    kind: str = field(default="pods-killed", init=False)
     seconds: float = field(default=0.0, init=False)
     why: str = field(default="the pods' controllers create replacements", init=False)
     _uids: dict[str, str] = field(default_factory=dict, init=False)
@@ -51,13 +59,6 @@ class PodsKilled(NothingToRevert):
     @property
     def target(self) -> str:
         return f"{self.namespace}/{', '.join(self.pods)}"
-
-    def rights(self) -> Sequence[Permission]:
-        return [
-            Permission("list", "pods", self.namespace),
-            Permission("create", "pods", self.namespace, "exec"),
-            Permission("delete", "pods", self.namespace),
-        ]
 
     def precheck(self, cluster: Cluster) -> str:
         """Plan one SIGKILL for each running container. Raise Refusal if a pod has none."""
@@ -117,9 +118,15 @@ class PodsKilled(NothingToRevert):
 class ProcessesKilled(ExecFault):
     """Kills processes in one container, or the whole container if no shell can reach them. The pod stays."""
 
+    spec = FaultSpec(
+        kind="processes-killed",
+        mechanism="exec or ephemeral container (SIGKILL)",
+        effects=effects.CRASHES_CONTAINER,
+        permissions=(EXEC_IN_PODS,),
+    )
+
     place: ContainerRef
     processes: Sequence[Processes]
-    kind: str = field(default="processes-killed", init=False)
     seconds: float = field(default=0.0, init=False)
     _kill: Sigkill = field(init=False)
 
@@ -170,11 +177,12 @@ class ProcessesKilled(ExecFault):
 
 
 @dataclass(slots=True)
-class PodsCrashed:
+class PodsCrashed(BaseFault):
     """Crashes several pods as one fault, or else the first would be back before the last has crashed."""
 
+    spec = ProcessesKilled.spec
+
     crashes: Sequence[ProcessesKilled]
-    kind: str = field(default="processes-killed", init=False)
     seconds: float = field(default=0.0, init=False)
 
     @property
@@ -189,9 +197,6 @@ class PodsCrashed:
     @property
     def target(self) -> str:
         return ", ".join(crash.target for crash in self.crashes)
-
-    def rights(self) -> Sequence[Permission]:
-        return self.crashes[0].rights()
 
     def precheck(self, cluster: Cluster) -> str:
         """Raise Refusal unless all pods are Ready. Return the state of their containers as text."""

@@ -8,12 +8,12 @@ tries to reach, to verify that a network partition is in effect.
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterable, Sequence
+from enum import StrEnum
 from typing import cast
 
 from holdfast.base.english import the
 from holdfast.base.errors import Skipped, Unknown
 from holdfast.faults.base import Fault
-from holdfast.faults.choice import FaultChoice
 from holdfast.faults.guards import MAX_FAULT_DURATION_S
 from holdfast.faults.node_agent.effects import (
     DEFAULT_WITNESSES,
@@ -49,7 +49,7 @@ _MAX_LISTED_PODS = 5
 _MAX_DELAY_S = 5.0  # proving a longer delay would keep the agent from ending it in time
 
 
-class CutFrom(FaultChoice):
+class CutFrom(StrEnum):
     """What pods are cut off from, unless the step names a workload or store. The values are the features' words."""
 
     OTHERS = "others"  # the other pods of their own workload

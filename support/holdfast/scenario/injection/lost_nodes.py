@@ -20,21 +20,20 @@ from holdfast.scenario.world import World
 _NODE_NOT_READY_S = 50.0  # by default, Kubernetes then takes an unreachable node's pods out of their Services
 
 
-def node_loss_fault(world: World, node: str, seconds: float, way: NodeFailure | str) -> Fault:
+def node_loss_fault(world: World, node: str, seconds: float, failure: NodeFailure) -> Fault:
     """Return a fault that takes a node down for `seconds`, without injecting it.
 
-    `way` says how the node fails, as a `NodeFailure` or its string value. If the cluster's provider cannot make nodes
-    fail, the node agent simulates that by cutting off the node's pods. Raise Skipped if that is not allowed.
+    If the cluster's provider cannot make nodes fail, the node agent simulates that by cutting off the node's pods.
+    Raise Skipped if that is not allowed.
     """
-    failure = NodeFailure.parse(way)
     if provider := world.suite.platform.node_faults:
-        if failure is NodeFailure.CUT_OFF and (reason := provider.why_cannot_cut_off(node)):
+        if failure == NodeFailure.CUT_OFF and (reason := provider.why_cannot_cut_off(node)):
             raise Skipped(reason)
         return NodeFault(provider, node, seconds, failure)
     if reason := world.installation.profile.unmet_need("destructive"):
         raise Skipped(reason)
     return simulated_node_loss_fault(
-        world, [node], seconds, f"on the node {node}", keep_local_traffic=failure is NodeFailure.CUT_OFF
+        world, [node], seconds, f"on the node {node}", keep_local_traffic=failure == NodeFailure.CUT_OFF
     )
 
 

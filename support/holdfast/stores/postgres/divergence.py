@@ -10,7 +10,7 @@ from holdfast.faults import effects
 from holdfast.faults.base import NothingToRevert
 from holdfast.faults.processes import ContainerRef, ExecFault
 from holdfast.faults.proof import FaultFailed, wait_for_evidence
-from holdfast.faults.spec import EXEC_IN_PODS, BaseFault, FaultSpec
+from holdfast.faults.spec import EXEC_IN_PODS, FaultSpec
 from holdfast.kube.client import Cluster
 
 _COMMAND_TIMEOUT_S = 10.0  # the server responds on its Unix socket in milliseconds
@@ -26,7 +26,7 @@ _IN_RECOVERY = "SELECT pg_is_in_recovery();\n"
 
 
 @dataclass(slots=True)
-class DatabaseDiverged(ExecFault, BaseFault, NothingToRevert):
+class DatabaseDiverged(ExecFault, NothingToRevert):
     """A fault that commits rows only on a former primary, through its Unix socket. pg_rewind removes them."""
 
     spec = FaultSpec(

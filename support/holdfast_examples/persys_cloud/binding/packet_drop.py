@@ -18,11 +18,11 @@ from holdfast.faults.intents import InContainer, Remedy
 from holdfast.faults.processes import ContainerRef, ExecFault, container_state, output_of
 from holdfast.faults.proof import wait_for_evidence
 from holdfast.faults.spec import EXEC_IN_PODS
-from holdfast.plugin.faults import BaseFault, FaultSpec, effects
+from holdfast.plugin.faults import FaultSpec, effects
 
 
 @dataclass(slots=True)
-class PacketsDropped(ExecFault, BaseFault):
+class PacketsDropped(ExecFault):
     """Drops a pod's packets until a timer in the pod ends the fault after `seconds`. Kubelet probes still arrive."""
 
     spec = FaultSpec(

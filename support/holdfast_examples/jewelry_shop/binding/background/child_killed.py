@@ -14,11 +14,11 @@ from holdfast.faults import scripts
 from holdfast.faults.processes import ContainerRef, ContainerState, ExecFault, container_state, output_of
 from holdfast.faults.proof import wait_for_evidence
 from holdfast.faults.spec import EXEC_IN_PODS
-from holdfast.plugin.faults import BaseFault, FaultFailed, FaultSpec, NothingToRevert, effects
+from holdfast.plugin.faults import FaultFailed, FaultSpec, NothingToRevert, effects
 
 
 @dataclass(slots=True)
-class ChildKilled(ExecFault, BaseFault, NothingToRevert):
+class ChildKilled(ExecFault, NothingToRevert):
     """Sends SIGKILL to one child of the main process; the main process and the container keep running."""
 
     spec = FaultSpec(

@@ -13,7 +13,7 @@ from holdfast.faults.base import NothingToRevert
 from holdfast.faults.means import SWITCHOVER_SPEC
 from holdfast.faults.processes import ContainerRef, ExecFault
 from holdfast.faults.proof import FaultFailed, wait_for_evidence
-from holdfast.faults.spec import EXEC_IN_PODS, BaseFault
+from holdfast.faults.spec import EXEC_IN_PODS
 from holdfast.kube.client import Cluster
 
 _COMMAND_TIMEOUT_S = 30.0  # Patroni responds only when the switchover has finished
@@ -39,7 +39,7 @@ class _SwitchoverRejected(FaultFailed):
 
 
 @dataclass(slots=True)
-class PatroniSwitchover(ExecFault, BaseFault, NothingToRevert):
+class PatroniSwitchover(ExecFault, NothingToRevert):
     """A fault that requests a switchover from the container `place`. Without `candidate`, Patroni picks a replica."""
 
     spec = replace(SWITCHOVER_SPEC, permissions=(EXEC_IN_PODS,))
