@@ -12,7 +12,7 @@ from holdfast.findings import rules
 from holdfast.findings.change import Change
 from holdfast.findings.finding import Finding, Stops
 from holdfast.findings.fixer import Fixer
-from holdfast.findings.keepers import chart_with_values
+from holdfast.findings.keepers import is_known
 from holdfast.profiles.workload import WorkloadSection
 
 _HEALTH_PAGE = "health_page_of_profile"  # a key of `DiscoveredComponent.entry`
@@ -59,7 +59,7 @@ def _general_fix(fixer: Fixer) -> list[Change]:
         return [fix(fixer) if fixer.is_application else fixer.in_words(rule.fix)]
     if rules.wants_volume(rule):
         return [rules.add_volume(fixer)]
-    belongs_in_manifests = chart_with_values(fixer.workload, rule) or rule.stops is Stops.OUTAGE
+    belongs_in_manifests = is_known(fixer.workload, rule) or rule.stops is Stops.OUTAGE
     return [fixer.in_words(rule.fix)] if belongs_in_manifests else []
 
 

@@ -89,7 +89,7 @@ class RolloutFault(BaseFault):
         ]
         for name, body in bodies.items():
             reject_paused(body, self.namespace)
-            if not rolled_out(body):
+            if not is_rolled_out(body):
                 singular_kind = self.workload[:-1]
                 raise unsafe_target(
                     f"A rollout of {name} is already in progress.",
@@ -256,7 +256,7 @@ def _is_observed(workload: Json) -> bool:
     return int(workload.get("status", {}).get("observedGeneration", 0)) >= int(workload["metadata"]["generation"])
 
 
-def rolled_out(workload: Json) -> bool:
+def is_rolled_out(workload: Json) -> bool:
     """Return whether the rollout of a Deployment, StatefulSet or DaemonSet is complete."""
     status = workload.get("status", {})
     counters = ("replicas", "updatedReplicas", "availableReplicas")

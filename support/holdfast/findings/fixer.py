@@ -7,9 +7,9 @@ from dataclasses import dataclass
 from holdfast.findings.change import Change
 from holdfast.findings.commands import all_of, kubectl, patch
 from holdfast.findings.finding import Finding
-from holdfast.findings.keepers import change_at_source, change_in_words
+from holdfast.findings.keepers import at_source, change_in_words
 from holdfast.findings.values import as_yaml
-from holdfast.findings.workload import WorkloadView, kubectl_target, manual_rollout_warning, wait_for_rollout
+from holdfast.findings.workload import WorkloadView, manual_rollout_warning, rolled_out, target_of
 from holdfast.kube import Json
 from holdfast.kube.rollouts import rollout_downtime_cause
 
@@ -73,7 +73,7 @@ class Fixer:
         if rollout_downtime_cause(self.workload.body):
             to_paste = as_yaml(manifest)  # a command would cause an outage
         else:
-            to_paste = all_of(self._patch_command(manifest), wait_for_rollout(self.workload))
+            to_paste = all_of(self._patch_command(manifest), rolled_out(self.workload))
         return self.command(text, to_paste, manifest, recipe=recipe, helm_values=helm_values)
 
     def patch_workload(self, text: str, fields: Json, *, recipe: str, helm_values: Json | None = None) -> Change:
@@ -91,8 +91,8 @@ class Fixer:
 
         `text` describes the fix, and `recipe` is its id in the list of tested fixes.
         """
-        scale = kubectl(self.workload.around.name, "scale", kubectl_target(self.workload), f"--replicas={replicas}")
-        command = all_of(scale, wait_for_rollout(self.workload))
+        scale = kubectl(self.workload.around.name, "scale", target_of(self.workload), f"--replicas={replicas}")
+        command = all_of(scale, rolled_out(self.workload))
         manifest = {"spec": {"replicas": replicas}}
         return self.command(text, command, manifest, recipe=recipe, helm_values={"replicaCount": replicas})
 
@@ -113,14 +113,14 @@ class Fixer:
 
         `body` is the object to change (default: the workload). `recipe` is the fix's id in the list of tested fixes.
         """
-        at_source = change_at_source(
+        source_change = at_source(
             self.workload, self.finding.rule, text, manifest, body, recipe=recipe, helm_values=helm_values
         )
-        return at_source or Change(text, command, recipe=recipe)
+        return source_change or Change(text, command, recipe=recipe)
 
     def _patch_command(self, manifest: Json) -> str:
         """Return the `kubectl patch` command line that merges `manifest` into the workload."""
-        return patch(self.workload.around.name, kubectl_target(self.workload), manifest)
+        return patch(self.workload.around.name, target_of(self.workload), manifest)
 
 
 def in_profile(title: str, line: str) -> Change:

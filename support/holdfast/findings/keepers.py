@@ -75,7 +75,7 @@ def known_charts() -> Mapping[str, KnownChart]:
     return {chart_id: KnownChart(**entry) for chart_id, entry in entries.items()}
 
 
-def change_at_source(
+def at_source(
     workload: WorkloadView,
     rule: Rule,
     text: str,
@@ -97,7 +97,7 @@ def change_at_source(
         manager = ManagingSource(f"the {workload.kind} {workload.name}")
     if manager is None:
         return None
-    if chart_id := chart_with_values(workload, rule):
+    if chart_id := _chart_with_values(workload, rule):
         return _change_for_known_chart(workload, rule, text, manager, chart_id)
     if helm_values and is_from_helm_create(workload, body):
         into = f"Add this to {manager.settings}, {IF_AS_CREATED}, and upgrade:"
@@ -121,7 +121,7 @@ def change_in_words(workload: WorkloadView, rule: Rule, text: str) -> Change:
     If a tool such as Helm manages the workload, the fix also says where to make the change. If `rule` has Helm values
     for the workload's chart, it includes them.
     """
-    return change_at_source(workload, rule, text) or Change(text)
+    return at_source(workload, rule, text) or Change(text)
 
 
 def find_managing_source(body: Json) -> ManagingSource | None:
@@ -146,7 +146,12 @@ def chart_name(body: Json) -> str:
     return re.sub(r"-v?\d+\.\d.*", "", labels.get("helm.sh/chart") or labels.get("chart", ""))
 
 
-def chart_with_values(workload: WorkloadView, rule: Rule) -> str | None:
+def is_known(workload: WorkloadView, rule: Rule) -> bool:
+    """Return whether holdfast knows the values that fix this rule in the workload's chart or operator."""
+    return _chart_with_values(workload, rule) is not None
+
+
+def _chart_with_values(workload: WorkloadView, rule: Rule) -> str | None:
     """Return the id of the Helm chart or operator that installed the workload.
 
     Return None if it is not recognised, or if `rule` has no ready-made values that fix the finding in that chart.

@@ -489,7 +489,7 @@ def _add_budget(fixer: Fixer) -> Change:
     workload = fixer.workload
     selector = workload.body["spec"]["selector"]
     text = f"Add a PodDisruptionBudget that lets one pod of {fixer.title} be evicted at a time."
-    if keepers.chart_with_values(workload, NO_BUDGET) or workload.others or selector.keys() != {"matchLabels"}:
+    if keepers.is_known(workload, NO_BUDGET) or workload.others or selector.keys() != {"matchLabels"}:
         return fixer.in_words(text)
     name = workload.name
     if name in workload.around.index(_BUDGETS).by_name:

@@ -154,16 +154,16 @@ class LiveWorkload(Protocol):
         """The pods that are not terminating."""
 
 
-def kubectl_target(workload: WorkloadView) -> str:
+def target_of(workload: WorkloadView) -> str:
     """Name the workload as kubectl takes it, such as "deployment/web"."""
     return f"{workload.kind.lower()}/{workload.name}"
 
 
-def wait_for_rollout(workload: WorkloadView) -> str:
+def rolled_out(workload: WorkloadView) -> str:
     """Return the command that waits for new pods, or an empty string if the old ones must be deleted by hand."""
     if manual_rollout_warning(workload):
         return ""
-    return kubectl(workload.around.name, "rollout", "status", kubectl_target(workload))
+    return kubectl(workload.around.name, "rollout", "status", target_of(workload))
 
 
 def manual_rollout_warning(workload: WorkloadView) -> str:

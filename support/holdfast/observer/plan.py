@@ -6,7 +6,6 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any, Literal, Protocol
 
-from holdfast.base.compat import keep_old_fields
 from holdfast.observer.writer_limits import WriterLimits, current_limits
 
 # After this time a run ends by itself, even if its observer is cut off. The longest observation takes ten minutes.
@@ -183,16 +182,3 @@ class ProbePlan:
         options = {"uneven": self.uneven, "yields": self.yields, "unguarded": list(self.unguarded), "most": self.most}
         basics = {"id": run, "deadline_s": self.seconds, "probes": probes, "left": list(self.left)}
         return {**basics, **options, **pacing, "spares": self.spares}
-
-
-keep_old_fields(HttpProbe, kept="keep_alive")
-keep_old_fields(ResponsePattern, least="min_status", most="max_status", place="json_path")
-keep_old_fields(
-    WriteProbe,
-    told="response_facts",
-    turns="placeholders",
-    wrote="written_facts",
-    done="expect_status",
-    refused="rejected",
-    open="indeterminate",
-)

@@ -6,7 +6,6 @@ profile entry.
 
 from holdfast.base.explanation import Complaint
 from holdfast.discovery.addresses import Address
-from holdfast.discovery.compat import at_source, is_known, rolled_out, target_of
 from holdfast.discovery.endpoints import Mentions, follows_a_label, services_for_writes, with_endpoints
 from holdfast.discovery.external_stores import NO_LOGIN, stores_outside
 from holdfast.discovery.namespace import Namespace
@@ -27,7 +26,9 @@ from holdfast.findings.commands import all_of, kubectl, patch
 from holdfast.findings.finding import Finding, Rule, Stops
 from holdfast.findings.fixer import in_profile
 from holdfast.findings.guesses import as_confirmed, as_guess
+from holdfast.findings.keepers import at_source, is_known
 from holdfast.findings.scope import PromisesAtRisk
+from holdfast.findings.workload import rolled_out, target_of
 from holdfast.kube import Json
 from holdfast.kube.quantities import amount
 

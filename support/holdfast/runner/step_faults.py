@@ -45,8 +45,6 @@ def resolve_step_faults(match: Any, world: World) -> Hits:
         hits = hits_of(match.func, world, **_arguments(match))
     elif not vocabulary.is_shipped(match.location.filename):
         return None
-    elif is_disruptive(match.func):  # a step of an earlier release declares no faults, but its arguments do
-        hits = hits_of_step_arguments(world, **_arguments(match))
     else:  # an argument that a team's own system defines could inject any fault
         systems = [] if world.subject else systems_in(world.suite.profile.promises)
         return [] if all(map(vocabulary.is_example, systems)) else None
@@ -65,8 +63,6 @@ def undeclared_fault_errors(step_registry: StepRegistry) -> list[str]:
     steps: list[Any] = []
     for definitions in step_registry.steps.values():
         steps.extend(step for step in definitions if vocabulary.is_shipped(step.location.filename))
-    if not any(has_declared_hits(step.func) for step in steps):  # an earlier release's `steps/`
-        steps = []
     undeclared = [step.pattern for step in steps if is_disruptive(step.func) and not has_declared_hits(step.func)]
     undeclared += [phrase for phrase, action in vocabulary.shipped_actions() if not has_declared_hits(action)]
     return [f'The step "{text}" does not declare its faults. Report it as a bug in holdfast.' for text in undeclared]

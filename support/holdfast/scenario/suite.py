@@ -140,7 +140,7 @@ class ScenarioScope(Protocol):
     subject: str
     clean_ups: CleanUps
 
-    def register(self, name: str, action: Callable[[], None], *, keepable: bool | None = None) -> None:
+    def register(self, name: str, action: Callable[[], None], *, keepable: bool = False) -> None:
         """Register `action` to run at the end of the scenario.
 
         Set `keepable` if it only removes test data. It is then skipped when the user asks to keep that data.

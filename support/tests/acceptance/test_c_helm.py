@@ -13,7 +13,7 @@ from holdfast.base.progress import ProgressReporter
 from holdfast.checks.workloads.rollout import missing_image
 from holdfast.faults import intents
 from holdfast.faults.lease import LABEL
-from holdfast.faults.releases import rolled_out
+from holdfast.faults.releases import is_rolled_out
 from holdfast.kube.workloads import is_ready
 from holdfast.observer.install import NAMESPACE
 from holdfast.profiles.observer import OWN_IMAGE
@@ -76,7 +76,7 @@ class Site:
     def runs(self, image=OWN_IMAGE, replicas=2):
         def as_wanted():
             images = [pod["spec"]["containers"][0]["image"] for pod in self.pods() if is_ready(pod)]
-            return rolled_out(self.read()) and images == [image] * replicas
+            return is_rolled_out(self.read()) and images == [image] * replicas
 
         return within(SOON_S, as_wanted)
 

@@ -15,7 +15,7 @@ from holdfast.faults.changes import SpecChange
 from holdfast.faults.halt import halt
 from holdfast.faults.intents import ByPatch
 from holdfast.faults.lease import RunLease
-from holdfast.faults.releases import RolloutFault, rolled_out
+from holdfast.faults.releases import RolloutFault, is_rolled_out
 from holdfast.faults.sizes import ReplicasSet, ScaledDown
 from holdfast_lab import kubectl
 from holdfast_lab.embedded.platform import EmbeddedProvider
@@ -63,7 +63,7 @@ class App:
         self.spec = {"selector": {"matchLabels": labels}, "template": {"metadata": {"labels": labels}, "spec": pod}}
         self.spec |= {} if kind == "daemonsets" else {"replicas": replicas}
         self.apply()
-        assert replicas or within(30, lambda: rolled_out(self.read()))
+        assert replicas or within(30, lambda: is_rolled_out(self.read()))
         self.before = self.state()
 
     def apply(self, *options):

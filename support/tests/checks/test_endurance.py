@@ -118,7 +118,7 @@ def test_a_second_change_of_settings_takes_the_place_of_the_first(monkeypatch: p
     monkeypatch.setattr(overrides, "injector", lambda _: injector)
     monkeypatch.setattr("holdfast.scenario.fault_control.injector", lambda _: injector)
     monkeypatch.setattr(overrides, "read_rollout", lambda *_: fake(body={}, pods=[]))
-    monkeypatch.setattr(overrides, "rolled_out", lambda _: True)
+    monkeypatch.setattr(overrides, "is_rolled_out", lambda _: True)
     system = fake(
         profile=fake(entry=lambda _: fake(name="till", container="till")),
         namespace="shop",

@@ -11,7 +11,7 @@ from holdfast.base.errors import Refusal
 from holdfast.faults.halt import halt
 from holdfast.faults.intents import ByDeletion, ByPatch, read_all
 from holdfast.faults.proof import FaultFailed
-from holdfast.faults.releases import DEFECTIVE, RolloutFault, rolled_out
+from holdfast.faults.releases import DEFECTIVE, RolloutFault, is_rolled_out
 from holdfast.kube import Json
 from holdfast.kube.rollouts import rollout_downtime_cause, why_cannot_roll_out
 from holdfast.profiles.workload import WorkloadSection
@@ -77,7 +77,7 @@ def test_every_workload_is_patched_recorded_and_restored(kind: str, others: tupl
 def test_a_release_is_refused_during_another_rollout(kind: str, status: dict[str, int]) -> None:
     cluster = shop()
     cluster.put(kind, body_of(kind, **status), "shop")
-    assert (rolled_out(body_of(kind)), rolled_out(body_of(kind, **status))) == (True, False)
+    assert (is_rolled_out(body_of(kind)), is_rolled_out(body_of(kind, **status))) == (True, False)
     with pytest.raises(Refusal, match=f"rollout status {kind[:-1]}/till"):
         release(kind).precheck(cluster.as_cluster())
 

@@ -15,7 +15,7 @@ from holdfast.faults.halt import halt
 from holdfast.faults.intents import ByPatch, Intent, intent_name, read_all
 from holdfast.faults.pods import PodsDeleted, PodsEvicted
 from holdfast.faults.proof import FaultFailed
-from holdfast.faults.releases import RolloutFault, rolled_out
+from holdfast.faults.releases import RolloutFault, is_rolled_out
 from holdfast.faults.sizes import ScaledDown
 from holdfast.kube.errors import ApiError
 from support.tests.fakes.faults_fakes import FakeCluster, shop
@@ -159,7 +159,7 @@ def test_a_paused_workload_is_not_released_to() -> None:
 
 def test_a_release_that_no_controller_observes_is_reported_and_rolled_back(monkeypatch: pytest.MonkeyPatch) -> None:
     cluster = deployed(observedGeneration=0)
-    monkeypatch.setattr("holdfast.faults.releases.rolled_out", lambda _: True)  # so that it may begin
+    monkeypatch.setattr("holdfast.faults.releases.is_rolled_out", lambda _: True)  # so that it may begin
     with pytest.raises(FaultFailed, match="must be rolled out"):
         runner(cluster).inject(release(), within=0.1)
     assert template(cluster) == TEMPLATE
@@ -200,7 +200,7 @@ class NoMachines:
     [({}, True), ({"updatedReplicas": 1}, False), ({"replicas": 3}, False), ({"observedGeneration": 0}, False)],
 )
 def test_a_complete_rollout_is_recognised(status: dict[str, int], whole: bool) -> None:
-    assert rolled_out(deployed(**status).get("deployments", "till", "shop")) is whole
+    assert is_rolled_out(deployed(**status).get("deployments", "till", "shop")) is whole
 
 
 def test_the_refusal_of_a_second_eviction_is_recorded() -> None:

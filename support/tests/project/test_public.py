@@ -47,13 +47,6 @@ def test_each_public_class_and_function_has_a_docstring_of_its_own(module: str) 
     assert [thing for thing in defined if not thing.__doc__ or thing in generated] == []
 
 
-@pytest.mark.parametrize("module", ["holdfast", "holdfast.plugin.checks", "holdfast.plugin.traffic"])
-def test_a_public_name_is_the_real_name(module: str) -> None:
-    released_aliases = {"Context", "inject"}
-    for name in set(exported_names(module)) - released_aliases:
-        assert getattr(getattr(import_module(module), name), "__name__", name) == name
-
-
 def test_the_plugins_and_the_pages_import_only_public_names() -> None:
     files = [file.read_text() for file in shipped_dir().glob("support/plugins/*/holdfast_*/*.py")]
     assert files

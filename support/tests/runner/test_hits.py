@@ -123,20 +123,6 @@ def test_shipped_steps_declare_their_faults_and_an_omission_is_reported(monkeypa
     assert [line.split('"')[1] for line in lines] == named
 
 
-def test_the_steps_of_an_earlier_release_are_not_refused_and_are_held_to_their_words() -> None:
-    with vocabulary.temporary_scope(scope_of(PROFILE)):
-        for definition in (candidate for kind in registry.steps.values() for candidate in kind):
-            vars(definition.func).pop("hits", None)
-        world = world_of(FakeApi(), PROFILE, "orders")
-        frozen, rush = (
-            step_faults.declared_faults_of(SimpleNamespace(step_type="when", name=name), world).hits
-            for name in (FREEZES, "a rush of customers comes for 5 seconds")
-        )
-        assert step_faults.undeclared_fault_errors(registry) == []
-    assert frozen == [Hit(means.FREEZE, Whom.PRIMARY, seconds=60, entries=("database",))]
-    assert rush is None
-
-
 def test_the_node_that_a_scenario_drains_is_known_before_its_first_step() -> None:
     steps = [SimpleNamespace(step_type="when", name=name) for name in ("the price list is torn up", DRAINED)]
     with vocabulary.temporary_scope(scope_of(PROFILE)):

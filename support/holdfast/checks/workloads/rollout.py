@@ -18,7 +18,7 @@ from holdfast.clients.answers import cause_of
 from holdfast.failover.store import KINDS
 from holdfast.faults import means
 from holdfast.faults.base import Injection, Marker
-from holdfast.faults.releases import RolloutFault, rolled_out
+from holdfast.faults.releases import RolloutFault, is_rolled_out
 from holdfast.kube import Json
 from holdfast.kube.rollouts import rollout_downtime_cause, why_cannot_roll_out
 from holdfast.kube.workloads import desired_pod_count, objects_of
@@ -79,7 +79,7 @@ class Rollout:
     def reason(self) -> str:
         """The reason of the Progressing condition, such as "ProgressDeadlineExceeded", or "" if there is none."""
         if "updateStrategy" in self.body["spec"]:  # a StatefulSet or a DaemonSet has no such condition
-            return _COMPLETE if rolled_out(self.body) else ""
+            return _COMPLETE if is_rolled_out(self.body) else ""
         conditions = self.body.get("status", {}).get("conditions", [])
         return next(
             (str(condition.get("reason", "")) for condition in conditions if condition["type"] == "Progressing"), ""
@@ -220,7 +220,7 @@ def read_rollout(system: Installation, workload: str = "") -> Rollout:
     """Read the current rollout state of a workload, by default the application."""
     name = workload or system.application
     bodies = objects_of(system.cluster, system.profile.namespace_of(name), system.profile.entry(name))
-    body = min(bodies, key=rolled_out) if bodies[1:] else bodies[0]
+    body = min(bodies, key=is_rolled_out) if bodies[1:] else bodies[0]
     sibling_replicas = sum(desired_pod_count(other) for other in bodies if other is not body)
     return Rollout(body, system.parts.pods(name), frozenset(ready_endpoint_ips(system, name)), sibling_replicas)
 
@@ -234,7 +234,7 @@ def assert_rollout_complete(world: World, limit: float) -> None:
         raise Broken(Explanation(f"{reason}.", observations=[observation]))
 
     def complaints(state: Rollout) -> list[str]:
-        if state.reason == _COMPLETE and rolled_out(state.body):
+        if state.reason == _COMPLETE and is_rolled_out(state.body):
             return []
         return [*_new_pod_problems(current, state), f"the rollout's status is {state.reason or 'not set'}"]
 
@@ -374,13 +374,13 @@ def unfinished_rollouts(world: World) -> list[str]:
     read_at = SYSTEM_CLOCK.now()
     states = {workload: read_rollout(world.installation, workload) for workload in released_workloads(world)}
     current = world.things.find(Release)
-    is_unfinished = not all(rolled_out(state.body) for state in states.values())
+    is_unfinished = not all(is_rolled_out(state.body) for state in states.values())
     if current and is_unfinished and current.injection in open_releases(world):
         current.unfinished_for_s = read_at - current.at
     return [
         f"{the(workload)} is being rolled out: {state}"
         for workload, state in states.items()
-        if not rolled_out(state.body)
+        if not is_rolled_out(state.body)
     ]
 
 
@@ -393,7 +393,7 @@ def assert_rolled_back(world: World) -> None:
         new = [pod.name for pod in state.pods if pod.uid not in old_uids]
         problems = [f"{', '.join(new)} of the release are still there"] if new else []
         problems += _old_pod_problems(current, state)
-        is_complete = rolled_out(state.body) and state.reason == _COMPLETE
+        is_complete = is_rolled_out(state.body) and state.reason == _COMPLETE
         return problems if is_complete else [*problems, f"the rollback's status is {state.reason or 'not set'}"]
 
     matcher: ComplaintMatcher[Rollout] = without_complaints("only the old pods, without restarts", complaints)

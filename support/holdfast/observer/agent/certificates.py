@@ -9,7 +9,7 @@ from functools import lru_cache
 from typing import Any
 
 from .failure import NetworkFailure, classify_network_error
-from .tls import client_tls_context
+from .tls import tls_context
 
 HandshakeResult = dict[str, Any]
 
@@ -51,7 +51,7 @@ async def _fetch_and_verify_chain(
     try:
         return await _handshake(server, context, deadline)
     except ssl.SSLCertVerificationError as error:  # the handshake was aborted, so fetch the chain unverified
-        unverified = await _handshake(server, client_tls_context({}), deadline)
+        unverified = await _handshake(server, tls_context({}), deadline)
         return {"distrust": error.verify_message, "code": error.verify_code} | unverified
 
 

@@ -15,7 +15,7 @@ _CACHE_SIZE = 32  # contexts: making one takes longer than a request, and a run 
 _TMPFS = Path("/dev/shm")  # noqa: S108 (a key must be a file to be loaded, and this one is on no disk)
 
 
-def client_tls_context(told: Tls) -> ssl.SSLContext:
+def tls_context(told: Tls) -> ssl.SSLContext:
     """Return a TLS client context for the settings dict `told`.
 
     Its keys `certificate` and `key` give a client certificate. `authority` is a CA to trust, and `public` adds the
@@ -31,7 +31,7 @@ def server_tls_context(settings: Tls) -> ssl.SSLContext:
     return _load_certificate(ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER), settings["certificate"], settings["key"])
 
 
-def client_certificate_file(told: Tls) -> str:
+def certificate_file(told: Tls) -> str:
     """Write the client certificate and key to a temporary PEM file, and return its path.
 
     `told` is the dict of TLS settings. Return "" if it has no client certificate.
@@ -79,7 +79,3 @@ def _load_certificate(context: ssl.SSLContext, certificate: str, key: str) -> ss
     """Make the context present this certificate and key (PEM), and return it."""
     context.load_cert_chain(_pem_file(certificate, key).name)
     return context
-
-
-# Their names in `holdfast.plugin.probe`.
-tls_context, certificate_file = client_tls_context, client_certificate_file

@@ -23,7 +23,7 @@ from . import reading
 from .bodies import TOO_MANY_LARGE_RESPONSES, BodyBuffer, BodyTooLarge
 from .failure import NetworkFailure, classify_network_error, describe_network_error, is_own_timeout
 from .incoming import BadHttp
-from .tls import Tls, client_tls_context
+from .tls import Tls, tls_context
 
 TOO_MANY_REQUESTS = 429
 CONNECT_S = 2.0  # the default connect timeout
@@ -88,7 +88,7 @@ async def exchange(
     if parts.scheme == "https":  # an Ingress controller chooses the certificate, and often the site, by SNI
         host_header = next((value for name, value in headers.items() if name.lower() == "host"), parts.netloc)
         name = (tls or {}).get("name") or urlsplit(f"//{host_header}").hostname
-        tls_options = {"ssl": client_tls_context(tls or {}), "server_hostname": name}
+        tls_options = {"ssl": tls_context(tls or {}), "server_hostname": name}
     protocol = h11.Connection(h11.CLIENT, LONGEST_HEAD)
     if kept is not None:
         headers = {**headers, "connection": "keep-alive"}

@@ -6,7 +6,6 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Protocol
 
-from holdfast.base.compat import keep_old_fields
 from holdfast.base.explanation import Complaint
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.scenario.world import World
@@ -43,6 +42,3 @@ class ConfirmedRecord(Protocol):
 def has_no_differences() -> ComplaintMatcher[Comparison]:
     """Match a comparison that found no difference."""
     return without_complaints("no difference", lambda compared: compared.differences)
-
-
-keep_old_fields(Comparison, what="name", found="differences")

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 
-from holdfast.base.compat import keep_old_fields, keep_old_overrides
 from holdfast.clients.http import HttpResponse
 
 
@@ -44,7 +43,3 @@ class Forbidden:
     def complaints(self, reason: RejectionReason) -> Sequence[str]:
         """Return a message for each forbidden request that was not rejected with the error that `reason` describes."""
         raise NotImplementedError
-
-
-keep_old_fields(RejectionReason, told="json_fields", elsewhere="status_by_path", also="alternatives")
-keep_old_overrides(RejectionReason, fits="matches")

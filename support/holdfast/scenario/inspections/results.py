@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import ClassVar
 
-from holdfast.base.compat import keep_old_overrides
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.clients.http import HttpResponse
 
@@ -54,7 +53,3 @@ def all_respond_within(limit: float) -> ComplaintMatcher[Sequence[str]]:
 def conforms_to_profile() -> ComplaintMatcher[Inspection]:
     """Match if the inspected part of the platform is as its profile specifies."""
     return without_complaints("exactly what the profile specifies", lambda inspection: inspection.differences())
-
-
-keep_old_overrides(TimedResponses, trouble="late_or_failed", unserved="late_headline")
-keep_old_overrides(Inspection, broken="mismatch_headline")

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 
-from holdfast.base.explanation import Advice, Complaint, Explanation, Suggestion
+from holdfast.base.explanation import Complaint, Explanation, Suggestion
 from holdfast.findings.finding import Finding
 from holdfast.findings.printing import ordered_changes
 from holdfast.scenario.world import World
@@ -48,11 +48,3 @@ def suggested_fixes(findings: Iterable[Finding]) -> tuple[Suggestion, ...]:
         codes = tuple(dict.fromkeys(finding.code for finding in fixed_findings))
         suggestions.append(Suggestion(change.text, change.copy, codes))
     return tuple(suggestions)
-
-
-def append_fixes(text: str, findings: Iterable[Finding]) -> str:
-    """Return `text` followed by the suggested fixes for the findings.
-
-    This exists for steps written for earlier releases. New code sets `Explanation.advice`.
-    """
-    return "\n".join([text, *Advice(suggested_fixes(findings)).lines()])

@@ -16,8 +16,8 @@ from holdfast.discovery.workload import DeclaredWorkload, StoreData, port_of, wo
 from holdfast.findings.change import Change
 from holdfast.findings.commands import all_of, kubectl, patch
 from holdfast.findings.finding import Finding, Rule
-from holdfast.findings.keepers import change_at_source, find_managing_source
-from holdfast.findings.workload import kubectl_target, manual_rollout_warning, wait_for_rollout
+from holdfast.findings.keepers import at_source, find_managing_source
+from holdfast.findings.workload import manual_rollout_warning, rolled_out, target_of
 from holdfast.kube import Json
 from holdfast.stores.redis import startup_directives
 from holdfast.stores.redis.configuration import RedisStartupConfig
@@ -104,7 +104,7 @@ class RedisReconfigurer:
         # In the rolling update of a Deployment, two servers would write to one volume.
         restart &= workload.kind == "StatefulSet" or workload.body["spec"].get("strategy", {}).get("type") == "Recreate"
         texts = {f"configmap/{key}": text for key, text in sources.config_maps().items()}
-        texts[kubectl_target(workload)] = sources.command
+        texts[target_of(workload)] = sources.command
 
         directive = f"{name} {value}"
         occurrences = set(_find_matches(re.compile(rf"(?<!SET )(?<!set )\b{name} \w+"), texts))
@@ -154,8 +154,8 @@ class RedisReconfigurer:
             operations.append({"op": "add", "path": path, "value": []})
         for argument in arguments:
             operations.append({"op": "add", "path": f"{path}/-", "value": argument})
-        patch_command = patch(workload.around.name, kubectl_target(workload), operations, "json")
-        return all_of(patch_command, wait_for_rollout(workload))
+        patch_command = patch(workload.around.name, target_of(workload), operations, "json")
+        return all_of(patch_command, rolled_out(workload))
 
     def _replace_text_command(self, target: str, old: str, new: str, *, restart: bool) -> str | None:
         """Return a command that replaces text in a ConfigMap or the workload, or None if `target` may not be edited.
@@ -164,14 +164,14 @@ class RedisReconfigurer:
         password.
         """
         workload = self.workload
-        in_template = target == kubectl_target(workload)
+        in_template = target == target_of(workload)
         body = workload.body if in_template else workload.around.index("configmaps").by_name[target.partition("/")[2]]
         if (in_template and not restart) or find_managing_source(body) or body.get("immutable"):
             return None
         read = kubectl(workload.around.name, "get", target, "-o", "json")
         edit = shlex.join(["sed", f"s|{old}|{new}|g"])
         write = kubectl(workload.around.name, "replace", "-f", "-")
-        return all_of(f"{read} | {edit} | {write}", wait_for_rollout(workload) if in_template else "")
+        return all_of(f"{read} | {edit} | {write}", rolled_out(workload) if in_template else "")
 
     def build_setting_changes(
         self, rule: Rule, text: str, script: str, settings: Mapping[str, str], *, restart: bool
@@ -186,14 +186,14 @@ class RedisReconfigurer:
                 "has written its append-only file."
             )
         live_command = self.exec_in_pods_command(script)
-        at_source = change_at_source(self.workload, rule, persist_advice)
+        source_change = at_source(self.workload, rule, persist_advice)
         persist_command = (
-            self.persist_settings_command(settings, restart=restart) if live_command and not at_source else None
+            self.persist_settings_command(settings, restart=restart) if live_command and not source_change else None
         )
         if persist_command is None:
-            return [Change(text, live_command, recipe=f"{rule.code}-live"), at_source or Change(persist_advice)]
+            return [Change(text, live_command, recipe=f"{rule.code}-live"), source_change or Change(persist_advice)]
         full_advice = f"{text} {persist_advice}"
-        if kubectl_target(self.workload) in persist_command:
+        if target_of(self.workload) in persist_command:
             text += f" This replaces its pods.{manual_rollout_warning(self.workload)}"
         return [
             Change(text, all_of(live_command, persist_command), recipe=f"{rule.code}-lasting", in_words=full_advice)

@@ -14,7 +14,7 @@ from holdfast.findings import rules as general
 from holdfast.findings.change import Change
 from holdfast.findings.finding import Finding, PromiseIds, Rule, Stops
 from holdfast.findings.guesses import as_guess
-from holdfast.findings.keepers import change_in_words, chart_with_values
+from holdfast.findings.keepers import change_in_words, is_known
 from holdfast.findings.rules import COPY_FIRST
 from holdfast.findings.scope import PromisesAtRisk
 from holdfast.findings.workload import new_claim_warning
@@ -151,7 +151,7 @@ def _enable_aof_on_new_volume(workload: DeclaredWorkload) -> list[Change]:
     """Return the changes that add a persistent volume and enable the append-only file on it."""
     enable = "Set `appendonly yes`."
     add_volume = general.ON_VOLUME + new_claim_warning(workload)
-    if chart_with_values(workload, NO_AOF) and chart_with_values(workload, AOF_NOT_ON_VOLUME):
+    if is_known(workload, NO_AOF) and is_known(workload, AOF_NOT_ON_VOLUME):
         return [change_in_words(workload, NO_AOF, enable), change_in_words(workload, AOF_NOT_ON_VOLUME, add_volume)]
     # Helm values for only one of the two changes would empty the store for nothing, so use a rule without values.
     return [change_in_words(workload, general.OTHER, f"{enable} {add_volume}")]

@@ -11,7 +11,7 @@ from typing import Any, TypeVar
 
 from holdfast import ComplaintMatcher, Deadline, ScenarioFaults, World, without_complaints
 from holdfast.checks.workloads.rollout import read_rollout
-from holdfast.faults.releases import RolloutFault, rolled_out
+from holdfast.faults.releases import RolloutFault, is_rolled_out
 from holdfast.plugin.faults import Hit, Whom, means
 from holdfast.scenario.injection.hits import WorkloadSelector, declares_hits
 from holdfast.scenario.injection.injector import injector
@@ -64,7 +64,7 @@ def override_environment(
     def poll_problems(_: Deadline) -> Sequence[str]:
         """Describe the unfinished rollout, or else whatever does not serve requests yet."""
         rollout = read_rollout(system, workload)
-        is_finished = rolled_out(rollout.body) and (ignore_old_pods or not any(pod.leaving for pod in rollout.pods))
+        is_finished = is_rolled_out(rollout.body) and (ignore_old_pods or not any(pod.leaving for pod in rollout.pods))
         return system.client_errors() if is_finished else [str(rollout)]
 
     is_serving: ComplaintMatcher[Sequence[str]] = without_complaints(

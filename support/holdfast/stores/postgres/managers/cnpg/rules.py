@@ -10,7 +10,7 @@ from holdfast.findings.change import Change
 from holdfast.findings.commands import patch
 from holdfast.findings.finding import Finding, Rule
 from holdfast.findings.fixer import in_profile
-from holdfast.findings.keepers import change_at_source
+from holdfast.findings.keepers import at_source
 from holdfast.findings.values import setting_names
 from holdfast.kube import Json
 from holdfast.scenario.platform.installation import ClientTimeouts
@@ -47,8 +47,8 @@ def fixes_for(workload: DeclaredWorkload, server: Json, body: Json) -> FixesByRu
         """Return a fix that merges `spec` into the Cluster object, or into the source that it is deployed from."""
         command = patch(workload.around.name, f"clusters.postgresql.cnpg.io/{workload.name}", {"spec": spec}, "merge")
         text += f" In the Cluster {workload.name}, that is {setting_names({'spec': spec})}."
-        at_source = change_at_source(workload, rule, text, {"spec": spec}, body, recipe=rule.code)
-        return at_source or Change(text, command, recipe=rule.code)
+        source_change = at_source(workload, rule, text, {"spec": spec}, body, recipe=rule.code)
+        return source_change or Change(text, command, recipe=rule.code)
 
     def make_synchronous(finding: Finding) -> list[Change]:
         text = "Make each commit wait for one replica (needs CloudNativePG 1.24)."

@@ -15,7 +15,7 @@ from holdfast.findings import rules as general
 from holdfast.findings.change import Change
 from holdfast.findings.commands import kubectl, patch
 from holdfast.findings.finding import Finding, Rule
-from holdfast.findings.keepers import change_at_source
+from holdfast.findings.keepers import at_source
 from holdfast.kube import Json
 from holdfast.scenario.platform.installation import ClientTimeouts
 from holdfast.stores.postgres import rules
@@ -124,8 +124,8 @@ class _Fixes:
         manifest = {"spec": {"selector": {self.role["role_label"]: self.role["leader"]}}}
         text = f"Let the Service {name} select only the primary. Reads through it then go there, too."
         command = patch(namespace.name, f"service/{name}", manifest)
-        at_source = change_at_source(self.workload, finding.rule, text, manifest, service, recipe=finding.rule.code)
-        return [at_source or Change(text, command, recipe=finding.rule.code)]
+        source_change = at_source(self.workload, finding.rule, text, manifest, service, recipe=finding.rule.code)
+        return [source_change or Change(text, command, recipe=finding.rule.code)]
 
     def set_parameters(self, rule: Rule, text: str, values: Mapping[str, str]) -> Change:
         """Return a fix that sets PostgreSQL parameters through Patroni."""
