@@ -42,7 +42,7 @@ def status(options: argparse.Namespace) -> int:
     if not status.running:
         return ExitCode.NO_PLATFORM
     with contextlib.suppress(ApiError):
-        for line in agents.legacy_observer_warnings(target.connect()):
+        for line in agents.unversioned_observer_warnings(target.connect()):
             print(f"  {line}")
     for line in describe_runs(target.connect()):
         print(f"  {line}")

@@ -17,6 +17,7 @@ from holdfast.kube.errors import Conflict
 from holdfast.kube.kinds import kind_of
 from holdfast.kube.lookups import find
 from holdfast.kube.owned import delete_owned
+from holdfast.migrations.fault_records import convert_revert_step
 from holdfast.observer.install import NAMESPACE
 
 INTENT = "holdfast.dev/intent"
@@ -268,13 +269,14 @@ def _parse_intent(config_map: Json) -> Intent:
         target=data.get("target", ""),
         original=data.get("original", ""),
         seconds=float(data.get("seconds", 0)),
-        remedies=[_parse_remedy(step) for step in json.loads(data.get("revert", "[]"))],
+        remedies=[_parse_remedy(convert_revert_step(step)) for step in json.loads(data.get("revert", "[]"))],
     )
 
 
 def _parse_remedy(step: Json) -> Remedy:
     """Parse one revert step from the JSON in a fault's record."""
-    if removal := step.get("removal"):
+    if step["by"] == "removal":
+        removal = step["removal"]
         objects = [(kind, name) for kind, name in removal["objects"]]
         return ByRemoval(removal["namespace"], objects, derived=removal["derived"])
     if step["by"] == "command":
@@ -282,11 +284,10 @@ def _parse_remedy(step: Json) -> Remedy:
     if step["by"] == "platform":
         return ByPlatform(step["end"], step["machine"])
     if step["by"] == "patch":
-        optional_fields = {key: step.get(key) for key in ("owners", "sets")}
+        optional_fields = {key: step[key] for key in ("owners", "sets")}
         return ByPatch(step["namespace"], step["kind"], step["name"], step["uid"], step["patch"], **optional_fields)
     if step["by"] == "deletion":
-        marks, among = tuple(step.get("marks", ())), step.get("among", "")
-        return ByDeletion(step["namespace"], step["labels"], marks=marks, among=among)
+        return ByDeletion(step["namespace"], step["labels"], marks=tuple(step["marks"]), among=step["among"])
     if step["by"] == "job":
         return ByJob(step["namespace"], step["name"])
     return ByItself(step.get("why", ""))

@@ -156,7 +156,7 @@ def describe_footprint(cluster: Cluster, source: ObserverSection, profiles: Coll
     )
 
 
-def legacy_observer_warnings(cluster: Cluster) -> list[str]:
+def unversioned_observer_warnings(cluster: Cluster) -> list[str]:
     """Return a warning if the unversioned observer, which has no token, is installed. Raises `ApiError`."""
     if not SharedWorkload(cluster, DAEMONSETS, UNVERSIONED_OBSERVER).read():
         return []

@@ -199,7 +199,7 @@ def test_leftover_entries_are_capped_aggregated_and_separate_per_namespace():
 def test_status_lists_leftovers_on_an_existing_cluster_until_dismissed(monkeypatch, capsys):
     cluster = ConfigMaps()
     cluster.list = lambda *_, **__: []  # no fault is active
-    monkeypatch.setattr(agents, "legacy_observer_warnings", lambda _: [])
+    monkeypatch.setattr(agents, "unversioned_observer_warnings", lambda _: [])
     platform = fake(status=lambda: fake(name="existing", summary="answers", nodes=[], running=True))
     where = fake(platform=platform, connect=lambda: cluster, profiles={"p": fake(cluster=fake(namespace="x"))})
     monkeypatch.setattr(choice, "choose_and_export", lambda _: where)

@@ -208,7 +208,7 @@ def test_status_lists_deployed_and_scaled_down_systems(
     where.platform.status.return_value = ClusterStatus("embedded", running=True, summary="ready")
     sleeping = {"metadata": {"annotations": {FORMER_REPLICAS_ANNOTATION: "3"}}}
     where.connect().list = lambda kind, namespace: [sleeping] if namespace == "databases" else []
-    monkeypatch.setattr("holdfast.observer.agents.legacy_observer_warnings", lambda _: [])
+    monkeypatch.setattr("holdfast.observer.agents.unversioned_observer_warnings", lambda _: [])
     monkeypatch.setattr("holdfast.commands.run_status.describe_runs", lambda _: ["run r1 in shop: active"])
     monkeypatch.setattr("holdfast.faults.intents.read_all", lambda _: [MagicMock(run="r1", target="db-0")])
     monkeypatch.setattr(choice, "choose_and_export", lambda _: where)

@@ -43,7 +43,21 @@ _IN_THE_OBSERVER = ("probe.py", "queries.py")
 _SHARED = ("common", "setups")  # folders beside the examples
 _EXAMPLE_WORDS = ("jewelry", "persys", "shops?", "sales?")  # beside their names and the ids of their promises
 
-_OLD_NAMES = "holdfast/commands/upgrade/"  # tables of earlier releases: may name stores and examples
+_MIGRATIONS = "holdfast/migrations/"  # the only folder that knows of earlier releases; it may name stores and examples
+_SCENARIO_IDS = "holdfast/report/scenario_ids.yaml"  # lists the examples' scenarios too
+# File or folder -> the stored data that it loads, and so has converted.
+_MAY_IMPORT_MIGRATIONS = {
+    "holdfast/commands/init/__init__.py": "an unchanged profile template",
+    "holdfast/commands/uninstall/": "objects in the cluster",
+    "holdfast/commands/upgrade/": "profiles and features",
+    "holdfast/faults/intents.py": "fault records",
+    "holdfast/faults/janitor.py": "an installed janitor",
+    "holdfast/observer/agents.py": "an installed observer",
+    "holdfast/profiles/__init__.py": "profiles",
+    "holdfast/profiles/files.py": "the path of a profile",
+    "holdfast/report/changes.py": "outcomes.json",
+    "holdfast/report/verdict.py": "results",
+}
 # The words that people use for any website, such as "the shop".
 _WORDINGS = tuple(f"holdfast/runner/wording/{table}.yaml" for table in ("synonyms", "offers"))
 _FOR_MANAGERS = "holdfast/plugin/postgres.py"
@@ -52,7 +66,7 @@ _MAY_NAME_STORES = {
     _FOR_MANAGERS: "is public",
     "holdfast/findings/rules.py": "a general rule has the values that fix it in the charts of stores",
     "holdfast/observer/observer.py": "sends RESP queries to the agent",
-    "holdfast/observer/agent/queries.py": "keeps the short names of the queries of earlier releases",
+    "holdfast/observer/agent/queries.py": "has the short names of their queries",
     "holdfast/observer/bundle.py": "`Observer.ask_redis` works for any profile, so its client is always sent",
     "holdfast/scenario/guards/failover_managers.py": "lists the failover managers that are known to lose data",
 }
@@ -253,7 +267,7 @@ def named_examples(files: Files) -> Iterator[str]:
     words = re.compile(rf"\b({'|'.join([*map(_words, _examples(files)), *_EXAMPLE_WORDS])})\b")
     promises = re.compile(rf"\b(?:{'|'.join(ids)})-(?:[A-Z]-)?\d+")
     for path, text in _below(files, "holdfast/", "").items():
-        if not path.startswith((_OLD_NAMES, *_WORDINGS)):
+        if not path.startswith((_MIGRATIONS, _SCENARIO_IDS, *_WORDINGS)):
             yield from (f"{path} names {word}" for word in {*words.findall(_words(text)), *promises.findall(text)})
 
 
@@ -261,13 +275,20 @@ def named_stores(files: Files) -> Iterator[str]:
     """Yield each file whose code names a store outside that store's folder, for example in a hard-coded list."""
     kinds = [kind for kind in _kinds(files) if kind.name != "manifest"]  # that way to restore is no product
     for path, text in _below(files, "holdfast/").items():
-        if not path.startswith((_OLD_NAMES, *_MAY_NAME_STORES)):
+        if not path.startswith((_MIGRATIONS, *_MAY_NAME_STORES)):
             own_kinds = {
                 kind.name for kind in kinds if Name(path).is_relative_to(kind)
             }  # a manager may be a way to restore too
             foreign = [kind.name for kind in kinds if kind.name not in own_kinds and kind.name in text.lower()]
             code = _words(_code(text)) if foreign else ""
             yield from (f"{path} names {name}" for name in foreign if re.search(rf"\b{name}(ql|ctl)?\b", code))
+
+
+def migrations_outside_loaders(files: Files) -> Iterator[str]:
+    for path, imported in (*_edges(files, "holdfast"), *_edges(files, "steps/")):
+        is_allowed = str(path).startswith((_MIGRATIONS, *_MAY_IMPORT_MIGRATIONS)) or "tests" in path.parts
+        if imported.is_relative_to(_MIGRATIONS) and not is_allowed:
+            yield f"{path} imports {imported}"
 
 
 Rule = Callable[[Files], Iterator[str] | list[str]]
@@ -304,6 +325,8 @@ _BREACHES: list[tuple[Rule, str, str]] = [
     (beyond_the_seam, "holdfast/stores/toy/probe.py", "from holdfast.plugin.store import Unknown"),
     (beyond_the_seam, "holdfast/stores/toy/queries.py", "from . import section"),
     (upward_imports, "holdfast/failover/new.py", "from holdfast.plugin.store import Unknown"),
+    (migrations_outside_loaders, "holdfast/runner/new.py", "from holdfast.migrations import titles"),
+    (migrations_outside_loaders, "steps/new_steps.py", "from holdfast import migrations"),
     (named_examples, "holdfast/checks/web/new.py", "# as in hello-dd"),
     (named_examples, "holdfast/checks/web/new.py", "class ShopPage: ..."),
     (named_examples, "holdfast/runner/new.yaml", "promise: JS-503"),
@@ -332,6 +355,11 @@ def test_a_breach_is_found(rule: Rule, path: str, text: str) -> None:
 def test_each_exemption_is_still_needed(path: str) -> None:
     kinds = {name: "" for name in checkout() if name.endswith("/kind.py")}
     assert list(named_stores({**kinds, str(Name(path).with_name("copy.py")): checkout()[path]}))
+
+
+@pytest.mark.parametrize("path", _MAY_IMPORT_MIGRATIONS)
+def test_each_loader_still_imports_migrations(path: str) -> None:
+    assert any(imported.is_relative_to(_MIGRATIONS) for _, imported in _edges(checkout(), path))
 
 
 @pytest.mark.parametrize("path", _MAY_USE_INTERNALS)

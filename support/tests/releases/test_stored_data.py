@@ -19,6 +19,7 @@ from holdfast import cli
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.feature_files import read
 from holdfast.faults import intents
+from holdfast.faults.janitor_agent.reverting import Reverter
 from holdfast.profiles import load_profile
 from holdfast.report.changes import compare_and_store
 from holdfast.report.verdict import read_results
@@ -131,6 +132,32 @@ def test_a_fault_record_is_read_whole(release: Path) -> None:
     fault = known(release)["fault"]
     [found] = intents.read_all(MagicMock(list=lambda *_, **__: [fault["record"]]))
     assert list(differences(fault["meaning"], json.loads(json.dumps(dataclasses.asdict(found))))) == []
+
+
+def test_the_janitor_reverts_a_fault_record_without_a_conversion(release: Path) -> None:
+    record = known(release)["fault"]["record"]
+    objects = {
+        "/api/v1/namespaces/shop/pods/db-0": {"metadata": {"uid": "uid-1"}},
+        "/api/v1/nodes/node-2": {"metadata": {}, "status": {"conditions": [{"type": "Ready", "status": "True"}]}},
+        "/apis/apps/v1/namespaces/shop/deployments/web": {
+            "metadata": {"uid": "uid-2", "resourceVersion": "1"},
+            "spec": {"replicas": 0},
+        },
+    }
+
+    def patch(path: str, operations: list[Any]) -> str:
+        [replicas] = [operation["value"] for operation in operations if operation["path"] == "/spec/replicas"][-1:]
+        objects[path.partition("?")[0]]["spec"]["replicas"] = replicas
+        return ""
+
+    api = MagicMock(get=MagicMock(side_effect=objects.get), patch=patch)
+    api.list.return_value, api.command.return_value = ([], None), ""
+    Reverter(api, "holdfast", print).revert(record, "its run has died", 0, node_status_current=True)
+    api.command.assert_called_once_with("shop", "db-0", "postgres", ["kill", "-CONT", "1"])
+    assert objects["/apis/apps/v1/namespaces/shop/deployments/web"]["spec"]["replicas"] == 3
+    api.delete.assert_any_call("/api/v1/namespaces/holdfast/configmaps/fault-1")
+    if "restore-1" in record["data"]["revert"]:
+        api.get.assert_any_call("/apis/batch/v1/namespaces/copies/jobs/restore-1")
 
 
 def test_results_and_history_make_a_report_and_a_catalogue(release: Path, wheel: Path) -> None:

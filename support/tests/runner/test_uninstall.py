@@ -288,13 +288,13 @@ def test_a_foreign_object_keeps_the_namespace(api: Nodes) -> None:
 def test_legacy_objects_are_removed_with_their_last_team(api: Nodes) -> None:
     shop, blog = team(api, "shop"), team(api, "blog")
     earlier(api, "shop", "blog")
-    assert "without a token" in agents.legacy_observer_warnings(api.cluster())[0]
+    assert "without a token" in agents.unversioned_observer_warnings(api.cluster())[0]
     assert "observer of an earlier release, which is open to every pod, because it is used" in run(api, shop)[1]
     api.probing = 1
     assert "because a run of an earlier release is probing" in run(api, blog)[1]
     api.probing = 0
     assert run(api, blog)[0] == ExitCode.OK
-    assert (ours(api), agents.legacy_observer_warnings(api.cluster())) == (set(), [])
+    assert (ours(api), agents.unversioned_observer_warnings(api.cluster())) == (set(), [])
 
 
 def test_the_open_observer_goes_when_all_other_teams_have_upgraded(api: Nodes) -> None:
@@ -302,7 +302,7 @@ def test_the_open_observer_goes_when_all_other_teams_have_upgraded(api: Nodes) -
     earlier(api, "shop", "blog")
     shop = team(api, "shop")
     run(api, shop)
-    assert not agents.legacy_observer_warnings(api.cluster())
+    assert not agents.unversioned_observer_warnings(api.cluster())
     assert (len(api.all("deployments")), "janitor" in api.all("serviceaccounts")) == (1, True)
 
 

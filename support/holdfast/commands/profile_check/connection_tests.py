@@ -61,7 +61,7 @@ def observer_notices(cluster: Cluster, platform: ClusterProvider, profile: Profi
         source = resolve_pod_source([profile], platform, cluster)
         return [
             agents.describe_footprint(cluster, source, [complete_from_cluster(profile, cluster)]),
-            *agents.legacy_observer_warnings(cluster),
+            *agents.unversioned_observer_warnings(cluster),
         ]
     except ApiError:
         return []

@@ -196,7 +196,7 @@ class Galera(InClusterMysql, ExplainsDowntime, GuardsOutage, NeedsBootstrap, Rep
             switch = recovery_switch(self.system.cluster, self.system.namespace, workload)
             if switch is None or not recovered_by.startswith(switch.operator):
                 continue
-            # Earlier releases drafted the operator's bare name without reading the switch.
+            # The operator's bare name does not say that anybody has read the switch.
             never_checked = switch.enabled is None and recovered_by == switch.operator
             if switch.enabled is False or never_checked:
                 raise Skipped(switch.problem)
