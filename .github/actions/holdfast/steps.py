@@ -30,7 +30,7 @@ _WATCH_INPUTS = ("watch", "watch-command", "watch-for")
 _LIMIT_INPUTS = ("max-downtime", "max-failed", "max-latency")
 _QUOTED = re.compile(r"""\\.|'[^']*'|"(?:\\.|[^"\\])*\"""", re.DOTALL)
 _SHELL_SYNTAX = re.compile(r"[\n;&|<>`$]")
-_PRINT_REPORT_PATHS = "from holdfast.report import folders as f; print(f.latest_dir(), *f.history_files(), sep='\\n')"
+_PRINT_REPORT_PATHS = "from holdfast.facts import folders as f; print(f.latest_dir(), *f.history_files(), sep='\\n')"
 
 
 def install() -> int:

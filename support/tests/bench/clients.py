@@ -23,18 +23,19 @@ from holdfast.verdicts.attempts import Journal
 from holdfast.verdicts.gaps import find_success_gaps, longest_success_gap
 
 _ROUNDS, _HEALTHY_S, _FROZEN_S = 5, 1.5, 1.0
-# This program also runs in older checkouts, so it uses old names, which `old_names.txt` keeps working.
+# The other checkout must have these names too.
 _AGENT = """
 import asyncio, json, pathlib, ssl, sys, time
-from holdfast.observer.agent import browser, probes, runs, web
+from holdfast.observer.agent import probes, runs, web
+from holdfast.observer.agent.journeys import browser
 {patch}
 async def main():
-    all_runs = runs.Runs(pathlib.Path(sys.argv[1]))
+    all_runs = runs.AgentRuns(pathlib.Path(sys.argv[1]))
     run, cpu = all_runs.start(json.loads(sys.argv[2])), time.process_time()
     print(flush=True)
     while run.running:
         await asyncio.sleep(0.1)
-    run.settle()
+    run.wait_flushed()
     print(time.process_time() - cpu)
 asyncio.run(main())
 """

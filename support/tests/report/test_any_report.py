@@ -14,7 +14,8 @@ from unittest.mock import MagicMock
 import pytest
 
 from holdfast.base.errors import Refusal
-from holdfast.report import excerpt, first_page, outages, report
+from holdfast.facts import outages
+from holdfast.report import excerpt, first_page, report
 from holdfast.report.outages import FaultOutage, read_fault_outages
 from holdfast.report.summary import summary
 from holdfast.runner import lifecycle

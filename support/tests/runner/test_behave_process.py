@@ -17,7 +17,7 @@ pytestmark = pytest.mark.process
 
 _COMMAND = """
 import multiprocessing, os, sys, threading
-from holdfast.runner import behave_process, run
+from holdfast.commands.test import behave_process, run
 
 sys.modules["of_the_command"] = sys
 os.environ["DROPPED"] = "x"

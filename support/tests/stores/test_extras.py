@@ -48,8 +48,9 @@ def test_only_the_clients_of_the_profile_are_sent(keys):
 def test_every_client_loads_with_nothing_but_the_bundle(tmp_path):
     modules = [f"{KINDS.package_of(key)}.{name}" for key in CLIENTS for name in ("probe", "queries")]
     code = f"""
-from holdfast.observer.agent.store_modules import exported, preload
-print(preload({modules}), all(exported(name, "PROBE") or exported(name, "QUERIES") for name in {modules}))
+from holdfast.observer.agent.store_modules import module_attribute, preload
+modules = {modules}
+print(preload(modules), all(module_attribute(name, "PROBE") or module_attribute(name, "QUERIES") for name in modules))
 import bson, dns.resolver, pymongo
 print(pymongo.has_c(), bson.decode(bson.encode({{"a": 1}})))
 """

@@ -55,8 +55,8 @@ def test_a_hanging_command_is_killed_with_its_children(tmp_path):
 
 @pytest.mark.process
 def test_the_command_does_not_outlive_a_killed_run(tmp_path):
-    start = "from holdfast.failover.external.command import Command"
-    code = f"{start}; import sys; command = Command({WITH_A_CHILD}, '.'); sys.stdin.read()"
+    start = "from holdfast.failover.external.command import FailoverCommand"
+    code = f"{start}; import sys; command = FailoverCommand({WITH_A_CHILD}, '.'); sys.stdin.read()"
     with subprocess.Popen([sys.executable, "-c", code], cwd=tmp_path, stdin=subprocess.PIPE) as run:
         child = child_in(tmp_path)
         assert runs(child)
