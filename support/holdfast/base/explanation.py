@@ -334,12 +334,4 @@ def is_lasting(complaint: Complaint) -> bool:
     return isinstance(complaint, Problem) and complaint.is_lasting
 
 
-def distinct_complaints(complaints: Iterable[Complaint]) -> list[Complaint]:
-    """Return the complaints without duplicates, keeping the first object that has each text."""
-    by_text: dict[str, Complaint] = {}
-    for complaint in complaints:
-        by_text.setdefault(str(complaint), complaint)
-    return list(by_text.values())
-
-
 complaint_text = str

@@ -168,6 +168,12 @@ class BaseStore(StoreWorkload, ABC):
             return (*EXACTLY_ONCE, Converged())
         return EXACTLY_ONCE
 
+    def require_may_write(self, *, needs_space: bool = True) -> None:
+        """Raise Skipped or Refusal if the profile forbids test data here, or the store has too little space for it."""
+        require_test_data_allowed(self)
+        if needs_space:
+            require_free_space(self)
+
     # Findings.
 
     def findings(self, deadline: Deadline, only: Stops | None = None) -> list[Finding]:
@@ -281,6 +287,11 @@ class BaseStore(StoreWorkload, ABC):
         except (SqlError, Unknown):
             return []
 
+    def main_data_folder(self, pod: Pod) -> str:
+        """Return a member's main data directory, or "" if the server does not reveal it."""
+        folders = self._known_data_folders(pod)
+        return folders[0] if folders else ""
+
     def ephemeral_data_risks(self, among: Sequence[Pod] = ()) -> list[str]:
         """Report the members whose data is not on a PersistentVolumeClaim. `among` limits the check to some pods."""
         pods = among or self.ready_pods()
@@ -345,8 +356,7 @@ def no_primary_skip(name: str) -> Skipped:
 
 def begin_writing(store: BaseStore) -> Traffic:
     """Start the store's writers. Raise Refusal if it has too little space or too few free connections for them."""
-    require_test_data_allowed(store)
-    require_free_space(store)
+    store.require_may_write()
     with limit_writers(connections=connections_for_writers(store)):
         return store.write()
 
@@ -401,12 +411,6 @@ def unmeasured_endpoints(store: BaseStore) -> list[Finding]:
         return [finding for finding in store.manifest_findings if finding.rule is ENDPOINT_NOT_MEASURED]
     except ApiError:  # unreadable manifests must not stop the scenario
         return []
-
-
-def main_data_folder(store: BaseStore, pod: Pod) -> str:
-    """Return a member's main data directory, or "" if the server does not reveal it."""
-    folders = store._known_data_folders(pod)
-    return folders[0] if folders else ""
 
 
 def _data_outlives_pod(body: Json, container: str, folders: Sequence[str]) -> bool:

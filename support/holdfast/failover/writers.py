@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
-from typing import Self
+from typing import ClassVar, Self
 
 from holdfast.facts.caveats import attach_caveat
 from holdfast.failover.base_store import BaseStore, unmeasured_endpoints
@@ -14,11 +14,11 @@ from holdfast.profiles.endpoints import WriteEndpoint
 from holdfast.scenario.traffic import Writers
 from holdfast.scenario.traffic.spec import WritersSpec
 
-PEER_PROBE_PATTERN = r"way-\d+"  # matches the names of all probes but the leading one
-
 
 class EndpointWriters(Writers):
     """A writer for each endpoint. The verdict is about the slowest to recover, and all their writes are read back."""
+
+    PEER_NAME_PATTERN: ClassVar[str] = r"way-\d+"  # matches the names of all writers but the leading one
 
     __slots__ = ()
 

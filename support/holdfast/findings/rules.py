@@ -666,7 +666,6 @@ def _would_patch_spread(workload: WorkloadView, topology_key: str) -> bool:
 # --- Volumes ---
 
 COPY_FIRST = "This EMPTIES the store, so save its data first: a new PersistentVolumeClaim begins empty."
-ON_VOLUME = "Put its data directory on a PersistentVolumeClaim."
 NO_VOLUME = Rule(
     "data-not-on-volume",
     summary="the data directory is not on a PersistentVolumeClaim",
@@ -726,9 +725,14 @@ def wants_volume(rule: Rule) -> bool:
     return rule.code.endswith("not-on-volume")
 
 
+def volume_advice(workload: WorkloadView) -> str:
+    """Return how to give the workload's data a persistent volume."""
+    return "Put its data directory on a PersistentVolumeClaim." + new_claim_warning(workload)
+
+
 def add_volume(fixer: Fixer) -> Change:
     """Return a fix that advises moving the store's data directory to a PersistentVolumeClaim."""
-    return fixer.in_words(ON_VOLUME + new_claim_warning(fixer.workload))
+    return fixer.in_words(volume_advice(fixer.workload))
 
 
 # --- A workload that is not ready for a fault ---

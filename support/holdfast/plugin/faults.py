@@ -10,14 +10,21 @@ A new kind of fault subclasses `BaseFault`, and declares its `effects` in a `Fau
 can list it.
 """
 
+from holdfast.failover.failover import prepare_failover
+from holdfast.failover.health_checks import reject_data_loss_risk
 from holdfast.faults import effects, means
 from holdfast.faults.base import Fault, NothingToRevert
+from holdfast.faults.crashes import PodsKilled
+from holdfast.faults.intents import ByItself
 from holdfast.faults.means import Means
-from holdfast.faults.proof import FaultFailed
+from holdfast.faults.processes import ContainerRef, container_state, why_cannot_freeze
+from holdfast.faults.proof import FaultFailed, wait_for_evidence
+from holdfast.faults.scripts import Processes
 from holdfast.faults.spec import BaseFault, FaultSpec
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import ApiError, NotFound
 from holdfast.kube.rbac import Permission
+from holdfast.scenario.fault_control import ScenarioFaults
 from holdfast.scenario.injection.hits import Hit, Whom, store
 from holdfast.scenario.injection.victim import Victim, incident_action, run, stored_action
 from holdfast.scenario.platform.workloads import PodLoss
@@ -25,7 +32,9 @@ from holdfast.scenario.platform.workloads import PodLoss
 __all__ = [
     "ApiError",
     "BaseFault",
+    "ByItself",
     "Cluster",
+    "ContainerRef",
     "Fault",
     "FaultFailed",
     "FaultSpec",
@@ -35,12 +44,20 @@ __all__ = [
     "NothingToRevert",
     "Permission",
     "PodLoss",
+    "PodsKilled",
+    "Processes",
+    "ScenarioFaults",
     "Victim",
     "Whom",
+    "container_state",
     "effects",
     "incident_action",
     "means",
+    "prepare_failover",
+    "reject_data_loss_risk",
     "run",
     "store",
     "stored_action",
+    "wait_for_evidence",
+    "why_cannot_freeze",
 ]

@@ -3,6 +3,6 @@
 `remove_own_data` reports an object that it has to leave with `self.system.left_data.record_kept(what, NO_PROOF)`.
 """
 
-from holdfast.base.ownership import COMMENT, NO_PROOF, NotOwned, owns_container, owns_value
+from holdfast.base.ownership import COMMENT, NO_PROOF, NotOwned, owns_container, owns_value, run_of
 
-__all__ = ["COMMENT", "NO_PROOF", "NotOwned", "owns_container", "owns_value"]
+__all__ = ["COMMENT", "NO_PROOF", "NotOwned", "owns_container", "owns_value", "run_of"]

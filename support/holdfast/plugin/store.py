@@ -22,18 +22,23 @@ Report an unsafe setting in `risks`, and also in `why_down` if it blocks writes.
 To support entries with `external`, set the section's `outside_keys`, and pass an `OutsideStore` to `Kind` as `outside`.
 """
 
-from holdfast.base.english import the
+from holdfast.base.english import format_value, the
 from holdfast.base.errors import AccessDenied, Broken, Refusal, Skipped, Unknown, explanation_of, unsafe_target
+from holdfast.base.expect import expect
 from holdfast.base.explanation import Complaint, Explanation
 from holdfast.base.hosts import with_port
-from holdfast.base.matchers import Final, without_complaints
-from holdfast.base.waiting import Deadline, eventually
+from holdfast.base.matchers import ComplaintMatcher, Final, without_complaints
+from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, eventually, is_cluster_connection_error
+from holdfast.facts.attach import attach_table
+from holdfast.facts.folders import is_watch_run
 from holdfast.failover.access import Access, access_denied, collect_all_problems
 from holdfast.failover.base_store import BaseStore, start_consumer, start_member_writer
 from holdfast.failover.credentials import password_of, read_unmasked_secret, require_hosts_in_cluster, tls_of
 from holdfast.failover.external.store import Identity, NoAnswer, OutsideStore
 from holdfast.failover.failover import Failover
 from holdfast.failover.led_store import Leadership
+from holdfast.failover.ledger import check_confirmed_data
+from holdfast.failover.primary_service import PrimaryService
 from holdfast.failover.setup_wait import await_no_problems
 from holdfast.failover.store import Kind, PartitionedStore, Store
 from holdfast.failover.switchover import Switchover
@@ -42,15 +47,18 @@ from holdfast.findings import rules
 from holdfast.findings.change import Change
 from holdfast.findings.finding import Finding, Rule, Stops
 from holdfast.kube.workloads import mounts_only_ephemeral
-from holdfast.observer.leftovers import Leftover
+from holdfast.observer.leftovers import Leftover, LeftoverCounter
+from holdfast.observer.observer import RespError, ServerUnreachable
 from holdfast.observer.plan import MAX_PROBE_RUN_S, ProbePlan, StoreProbe
 from holdfast.observer.run import ObserverError
+from holdfast.profiles import Profile
 from holdfast.profiles.endpoints import EndpointsSection, WriteEndpoint
 from holdfast.profiles.model import Account
 from holdfast.profiles.section import Section
 from holdfast.profiles.stores import Server, StoreSection
 from holdfast.profiles.tls import ClientTls, section_from_boolean
 from holdfast.profiles.values import Credential, Name, NameOrEmpty, SecretKey, SecretKeyOrEmpty
+from holdfast.profiles.workload import WorkloadSection
 from holdfast.report.caveats import attach_caveat
 from holdfast.scenario.guards.safety import MEMBER_QUERY_TIMEOUT_S
 from holdfast.scenario.judging.blame import record_causes
@@ -86,11 +94,11 @@ from holdfast.scenario.traffic.spec import WritersSpec
 from holdfast.scenario.world import World
 from holdfast.verdicts.checkers import AtLeastOnce, Converged, NothingLost, Unique
 from holdfast.verdicts.history import Checker, History, Operation, ReadBack, Reading
-from holdfast.verdicts.ledger import LedgerVerdict, StoredRow, row_of_note, row_of_table
+from holdfast.verdicts.ledger import LedgerVerdict, StoredRow, compare_writes, row_of_note, row_of_table
 from holdfast.verdicts.order import InOrder
 from holdfast.verdicts.overlap import OneWriter
-from holdfast.verdicts.recovery_budget import NOT_DERIVED, RecoveryBudget, budget
-from holdfast.verdicts.verdict import Verdict
+from holdfast.verdicts.recovery_budget import NOT_DERIVED, RecoveryBudget, budget, startup_budget
+from holdfast.verdicts.verdict import Measurement, Verdict
 
 __all__ = [
     "DIRECT",
@@ -98,6 +106,7 @@ __all__ = [
     "MEMBER_QUERY_TIMEOUT_S",
     "MINORITY",
     "NOT_DERIVED",
+    "SYSTEM_CLOCK",
     "Access",
     "AccessDenied",
     "Account",
@@ -109,6 +118,7 @@ __all__ = [
     "Checker",
     "ClientTls",
     "Complaint",
+    "ComplaintMatcher",
     "ConnectionLimit",
     "ConsumesMessages",
     "Converged",
@@ -135,6 +145,8 @@ __all__ = [
     "Leadership",
     "LedgerVerdict",
     "Leftover",
+    "LeftoverCounter",
+    "Measurement",
     "Name",
     "NameOrEmpty",
     "NeedsBootstrap",
@@ -146,7 +158,9 @@ __all__ = [
     "OutsideStore",
     "PartitionedStore",
     "Pod",
+    "PrimaryService",
     "ProbePlan",
+    "Profile",
     "ReadBack",
     "ReadPlace",
     "Reading",
@@ -160,11 +174,13 @@ __all__ = [
     "ReportsOtherRisks",
     "ReportsPartitionRisks",
     "ReportsSynchronousReplicas",
+    "RespError",
     "Rule",
     "SecretKey",
     "SecretKeyOrEmpty",
     "Section",
     "Server",
+    "ServerUnreachable",
     "Skipped",
     "Stops",
     "Store",
@@ -179,6 +195,7 @@ __all__ = [
     "Verdict",
     "VerifiesGuesses",
     "Workload",
+    "WorkloadSection",
     "World",
     "WriteEndpoint",
     "Writers",
@@ -186,11 +203,18 @@ __all__ = [
     "WritesToMember",
     "access_denied",
     "attach_caveat",
+    "attach_table",
     "await_no_problems",
     "budget",
+    "check_confirmed_data",
     "collect_all_problems",
+    "compare_writes",
     "eventually",
+    "expect",
     "explanation_of",
+    "format_value",
+    "is_cluster_connection_error",
+    "is_watch_run",
     "mounts_only_ephemeral",
     "new_ledger",
     "password_of",
@@ -203,6 +227,7 @@ __all__ = [
     "section_from_boolean",
     "start_consumer",
     "start_member_writer",
+    "startup_budget",
     "the",
     "tls_of",
     "unsafe_target",

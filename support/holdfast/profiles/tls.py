@@ -2,17 +2,13 @@
 
 from __future__ import annotations
 
-from typing import Any, Literal
+from typing import Any, ClassVar, Literal
 
 from pydantic import model_validator
 
 from holdfast.profiles.section import Section
 from holdfast.profiles.values import SecretKeyOrEmpty
 
-UNTRUSTED_STORE_REMEDY = (
-    "Set `tls.authority` to the server's CA, and `external.host` to a name in its certificate. "
-    "To send the password without verifying the server, set `tls.verify` to false."
-)
 NO_TLS_REMEDY = "Enable TLS on the server. To send the password without TLS, set `tls: false` in the profile."
 
 
@@ -22,6 +18,11 @@ class ClientTls(Section):
     Write `true` if it needs no client certificate. A store outside the cluster gets verified TLS by default, and
     `false` opts out of that.
     """
+
+    UNTRUSTED_REMEDY: ClassVar[str] = (
+        "Set `tls.authority` to the server's CA, and `external.host` to a name in its certificate. "
+        "To send the password without verifying the server, set `tls.verify` to false."
+    )
 
     certificate: SecretKeyOrEmpty = ""
     """<secret>/<key> of the client certificate, such as cache-tls/tls.crt"""

@@ -20,7 +20,6 @@ from holdfast.checks.watch.endurance import keep_measuring
 from holdfast.failover import ledger
 from holdfast.kube import ApiError
 from holdfast.observer.agent import runs, write_budget
-from holdfast.observer.data_lifetime import long_lived_keys
 from holdfast.observer.plan import HttpProbe, ProbePlan
 from holdfast.observer.relay import leg, relay
 from holdfast.observer.relay.plans import rerouted
@@ -203,8 +202,8 @@ def test_a_prolonged_run_lasts_while_it_is_read_but_no_longer_than_its_data(monk
     for clock.now, ends_at in ((800.0, 1700.0), (3600.0, 4000.0)):
         run.extend_deadline()
         assert run._ends_at == ends_at
-    with long_lived_keys():
-        redis = {"kind": "holdfast.stores.redis.probe", **lifetime_settings()}
+    monkeypatch.setattr("holdfast.stores.redis.keys.is_watch_run", lambda: True)
+    redis = {"kind": "holdfast.stores.redis.probe", **lifetime_settings()}
     assert 3600 < runs._longest_run_s(redis) < redis["ttl_s"]
 
 

@@ -10,7 +10,6 @@ from typing import Any
 import pytest
 
 from holdfast.checks import volumes
-from holdfast.failover.base_store import main_data_folder
 from holdfast.kube.execution import ExecResult
 from holdfast.scenario.platform.mounts import mount_point
 from holdfast.stores.postgres import slots
@@ -113,6 +112,6 @@ def test_the_guards_know_the_data_directory_of_a_server_that_hides_it(members: P
         cluster.objects["pods", STORES_NAMESPACE, "db-0"]["spec"]["containers"],
         database.ready_pods()[0],
     )
-    assert main_data_folder(database, pod) == ""
+    assert database.main_data_folder(pod) == ""
     container["env"] = [{"name": "PGDATA", "value": "/var/lib/pg"}]
-    assert main_data_folder(database, pod) == "/var/lib/pg"
+    assert database.main_data_folder(pod) == "/var/lib/pg"

@@ -14,7 +14,6 @@ from holdfast.commands.watch.coordinator import ADDRESS_VARIABLE, CoordinatedCha
 from holdfast.facts.caveats import attach_caveat
 from holdfast.facts.redaction import mask_secrets
 from holdfast.failover.base_store import begin_writing, find_any_store
-from holdfast.observer.data_lifetime import long_lived_keys
 from holdfast.profiles.watch import parse_duration
 from holdfast.runner.feature_targets import target_of_feature
 from holdfast.runner.grammar import given, then, when
@@ -53,8 +52,7 @@ def store_is_written_to(context: BehaveContext) -> None:
     world = context.world
     _join_watch(world)
     noun = world.suite.profile.stores[world.subject].noun
-    with long_lived_keys():
-        start_traffic(world, begin_writing(find_any_store(world.installation, noun)))
+    start_traffic(world, begin_writing(find_any_store(world.installation, noun)))
 
 
 @when("the watched change is made")

@@ -5,8 +5,6 @@ from __future__ import annotations
 import hashlib
 from dataclasses import dataclass
 
-STORE_FULL_STATUS = 507  # the status of the last write before a writer stops because its store is nearly full
-KEY_TTL_S = 3600  # a key that a writer has stored expires after this
 _PREFIX = "lg"
 _SEQ_DIGITS = 6  # of the sequence number; a run of hours at 50 per second stays below a million
 _CHECKSUM_DIGITS = 8  # hexadecimal digits: one altered row in four thousand million would go unnoticed

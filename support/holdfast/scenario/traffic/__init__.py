@@ -34,13 +34,12 @@ from holdfast.verdicts.ledger import StoredRow
 # Probe names that holdfast gives a meaning.
 DIRECT = "direct"  # writes to a store's leader
 MINORITY = "minority"  # writes to one member, from that member's node
-CACHE = "copied"  # writes to a cache, and checks that a replica has each write
 INSTANCES = "instances"  # a system's probe that addresses each pod in turn
 OUTSIDE = "outside"  # requests a website's page from the machine that runs holdfast
 THROUGH = "through"  # the prefix of the probes through each ingress node
 
 # Chart titles of holdfast's own probes. A system gives its titles in its specification.
-_TITLES = {DIRECT: "writes to the primary", MINORITY: "writes on its node", CACHE: "copied cache writes"}
+_TITLES = {DIRECT: "writes to the primary", MINORITY: "writes on its node"}
 
 
 @dataclass(slots=True)

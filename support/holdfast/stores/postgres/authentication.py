@@ -8,7 +8,7 @@ from holdfast.base.errors import AccessDenied
 from holdfast.clients.sql import SqlError
 from holdfast.failover.access import access_denied
 from holdfast.profiles import model
-from holdfast.profiles.tls import NO_TLS_REMEDY, UNTRUSTED_STORE_REMEDY
+from holdfast.profiles.tls import NO_TLS_REMEDY, ClientTls
 
 INSUFFICIENT_PRIVILEGE = "42501"  # SQLSTATE of a missing privilege
 GRANT_MONITOR = "GRANT pg_monitor TO {user};"
@@ -18,7 +18,7 @@ _REMEDIES = {
     r"requires a valid client certificate|alert (unknown ca|decrypt error|(bad |unsupported )?certificate)": (
         "Set a client certificate that the server trusts: `tls: {{certificate: <secret>/<key>, key: <secret>/<key>}}`."
     ),
-    r"certificate verify failed|does not match host name|root certificate file": UNTRUSTED_STORE_REMEDY,
+    r"certificate verify failed|does not match host name|root certificate file": ClientTls.UNTRUSTED_REMEDY,
     r"password authentication failed|no password supplied|SASL authentication failed": (
         "Put the password of {user} into the Secret {secret}, or correct `account.secret` and `account.user`."
     ),

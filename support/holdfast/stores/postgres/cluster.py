@@ -15,7 +15,6 @@ from holdfast.base.explanation import Complaint
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, eventually, fixed_interval
 from holdfast.clients.sql import Row, SqlError
 from holdfast.failover.access import Access, access_denied
-from holdfast.failover.base_store import main_data_folder
 from holdfast.failover.led_store import Leadership
 from holdfast.failover.primary_service import PrimaryService
 from holdfast.failover.store import Store
@@ -220,7 +219,7 @@ class Postgres(
 
     def _lacks_data_volume(self, pod: Pod) -> bool:
         """Return whether the pod's data is on no volume, not even an emptyDir, so that a container crash loses it."""
-        folder = main_data_folder(self, pod)
+        folder = self.main_data_folder(pod)
         body = self.system.cluster.get("pods", pod.name, self.system.namespace)
         return bool(folder) and mount_containing(body, self.entry.container, folder) is None
 

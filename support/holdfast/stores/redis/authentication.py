@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Sequence
+from functools import partial
 
-from holdfast.base.errors import AccessDenied
-from holdfast.failover.access import access_denied
-from holdfast.observer.observer import RespError
+from holdfast.plugin.store import AccessDenied, RespError, access_denied, collect_all_problems
 
 TLS_REMEDY = (
     "If the server uses TLS, set `{keys}tls: true` in the profile. "
@@ -63,6 +63,12 @@ def raise_if_access_denied(
     """
     if not has_responded and (access_error := to_access_error(store_name, server_name, error, user, profile_prefix)):
         raise access_error from error
+
+
+def raise_all_denials(store_name: str, server_name: str, errors: Sequence[RespError], user: str) -> None:
+    """Raise one AccessDenied with the remedies for all error replies that are about access, if there are any."""
+    check = partial(raise_if_access_denied, store_name, server_name, "", has_responded=False, user=user)
+    collect_all_problems(*(partial(check, error) for error in errors))
 
 
 def to_access_error(

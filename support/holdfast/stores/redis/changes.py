@@ -12,13 +12,24 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import PurePosixPath
 
-from holdfast.discovery.workload import DeclaredWorkload, StoreData, port_of, workloads
-from holdfast.findings.change import Change
-from holdfast.findings.commands import all_of, kubectl, patch
-from holdfast.findings.finding import Finding, Rule
-from holdfast.findings.keepers import at_source, find_managing_source
-from holdfast.findings.workload import manual_rollout_warning, rolled_out, target_of
-from holdfast.kube import Json
+from holdfast.plugin.discovery import (
+    Change,
+    DeclaredWorkload,
+    Finding,
+    Json,
+    Rule,
+    StoreData,
+    all_of,
+    at_source,
+    find_managing_source,
+    kubectl,
+    manual_rollout_warning,
+    patch,
+    port_of,
+    rolled_out,
+    target_of,
+    workloads,
+)
 from holdfast.stores.redis import startup_directives
 from holdfast.stores.redis.configuration import RedisStartupConfig
 

@@ -8,28 +8,33 @@ from collections.abc import Sequence
 from functools import cached_property, partial
 from typing import Any, cast
 
-from holdfast.base.errors import Skipped, Unknown
-from holdfast.base.explanation import Complaint
-from holdfast.base.matchers import ComplaintMatcher
-from holdfast.base.waiting import Deadline, is_cluster_connection_error
-from holdfast.failover.access import access_denied
-from holdfast.failover.led_store import Leadership
-from holdfast.failover.primary_service import PrimaryService
-from holdfast.failover.store import Store
-from holdfast.faults.base import Fault
-from holdfast.faults.node_agent.fault import why_no_agent
-from holdfast.faults.processes import why_cannot_freeze
-from holdfast.faults.scripts import Processes
-from holdfast.findings.finding import PromiseIds
-from holdfast.observer.agent.names import short_name
-from holdfast.observer.leftovers import LeftoverCounter
-from holdfast.observer.observer import ObserverError, RespError
-from holdfast.profiles.endpoints import WriteEndpoint
-from holdfast.profiles.workload import WorkloadSection
-from holdfast.scenario.platform.installation import Installation
-from holdfast.scenario.platform.store_abilities import EstimatesTakeover, RemovesTestData
-from holdfast.scenario.platform.workloads import Pod
-from holdfast.scenario.world import World
+from holdfast.plugin.faults import Fault, Processes, why_cannot_freeze
+from holdfast.plugin.probe import short_name
+from holdfast.plugin.store import (
+    NOT_DERIVED,
+    Complaint,
+    ComplaintMatcher,
+    Deadline,
+    EstimatesTakeover,
+    Installation,
+    Leadership,
+    LeftoverCounter,
+    ObserverError,
+    Pod,
+    PrimaryService,
+    RecoveryBudget,
+    RemovesTestData,
+    RespError,
+    Skipped,
+    Store,
+    Unknown,
+    WorkloadSection,
+    World,
+    WriteEndpoint,
+    access_denied,
+    budget,
+    is_cluster_connection_error,
+)
 from holdfast.stores.redis import authentication, shards
 from holdfast.stores.redis import keys as test_keys
 from holdfast.stores.redis.faults import ClientsPaused
@@ -47,7 +52,6 @@ from holdfast.stores.redis.view import (
     find_master_disputes,
     is_address_of_pod,
 )
-from holdfast.verdicts import recovery_budget
 
 _UNSUPPORTED_COMMAND = re.compile(r"(unknown|unsupported) command", re.IGNORECASE)
 SERVER_PROCESSES = Processes(
@@ -309,7 +313,7 @@ class Redis(RespWorkload, Store, EstimatesTakeover, RemovesTestData):
         return problems
 
     @property
-    def promises_broken_by_data_loss(self) -> PromiseIds:
+    def promises_broken_by_data_loss(self) -> Sequence[str]:
         """The ids of the promises that a restart breaks if it loses data."""
         return ("RD-104", "RD-105") if self.entry.failover else ("RD-108",)
 
@@ -319,7 +323,7 @@ class Redis(RespWorkload, Store, EstimatesTakeover, RemovesTestData):
         If their processes cannot be frozen, fall back to CLIENT PAUSE. In Cluster mode, raise Skipped instead, because
         CLIENT PAUSE leaves the cluster bus running.
         """
-        if why_no_agent(self.system.profile):
+        if not self.system.profile.allow.node_agent:
             for pod in pods:
                 if reason := why_cannot_freeze(self.system.cluster, self.place(pod), self.processes):
                     if self.entry.cluster:
@@ -347,7 +351,7 @@ class Redis(RespWorkload, Store, EstimatesTakeover, RemovesTestData):
             folder = self.entry.volume.path
         return [folder] if folder else []
 
-    def takeover(self) -> recovery_budget.RecoveryBudget:
+    def takeover(self) -> RecoveryBudget:
         """Return how long Sentinel or Redis Cluster may take to replace a hung master, under the live settings."""
         if self.entry.sentinel:
             delays = [("down-after", self.down_after()), ("ping", 1), ("random delay and election", 2)]
@@ -355,12 +359,12 @@ class Redis(RespWorkload, Store, EstimatesTakeover, RemovesTestData):
             seconds = float(timeout_ms) / 1000
             delays = [("cluster-node-timeout", seconds), ("ping and gossip", seconds / 2), ("election", 2)]
         else:
-            return recovery_budget.NOT_DERIVED
+            return NOT_DERIVED
         delays.append(("master lookup by clients", 2))
         dns_ttl_s = self.system.profile.cluster.times.dns_ttl_s
         if dns_ttl_s > 5:  # the allowance for the lookup covers shorter TTLs
             delays.append(("DNS caching", dns_ttl_s))
-        return recovery_budget.budget("cache failover", *delays)
+        return budget("cache failover", *delays)
 
     def down_after(self) -> float:
         """Return the `down-after-milliseconds` of a running Sentinel, converted to seconds."""

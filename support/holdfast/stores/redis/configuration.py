@@ -7,8 +7,7 @@ import shlex
 from collections.abc import Sequence
 from typing import Any
 
-from holdfast.discovery.workload import DeclaredWorkload
-from holdfast.kube import Json
+from holdfast.plugin.discovery import DeclaredWorkload, Json
 from holdfast.stores.redis import hints, startup_directives
 
 _SPACE = r"""[\s"']+"""  # between a directive and its value, in a file, a command or a script

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from holdfast.scenario.platform.store_abilities import ConnectionLimit
+from holdfast.plugin.store import ConnectionLimit
 
 
 def limits_from_info(server: str, info: Mapping[str, str]) -> list[ConnectionLimit]:

@@ -6,15 +6,27 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
-from holdfast.base.explanation import Complaint
-from holdfast.discovery.addresses import Address
-from holdfast.discovery.endpoints import Mentions, as_name_list, follows_a_label, services_for_writes, with_endpoints
-from holdfast.discovery.external_stores import NO_LOGIN, stores_outside
-from holdfast.discovery.namespace import Namespace
-from holdfast.discovery.proxies import Proxy, find_proxies
-from holdfast.discovery.workload import DeclaredWorkload, DiscoveredComponent, merge_workloads, most_related, port_of
-from holdfast.findings.guesses import as_guess
-from holdfast.kube import Json
+from holdfast.plugin.discovery import (
+    NO_LOGIN,
+    Address,
+    Complaint,
+    DeclaredWorkload,
+    DiscoveredComponent,
+    Json,
+    Mentions,
+    Namespace,
+    Proxy,
+    as_guess,
+    as_name_list,
+    find_proxies,
+    follows_a_label,
+    merge_workloads,
+    most_related,
+    port_of,
+    services_for_writes,
+    stores_outside,
+    with_endpoints,
+)
 from holdfast.stores.redis import hints, rules
 from holdfast.stores.redis.configuration import RedisStartupConfig
 from holdfast.stores.redis.section import SENTINELS, SentinelSection

@@ -7,20 +7,24 @@ from dataclasses import dataclass, replace
 from itertools import pairwise
 from typing import Protocol
 
-from holdfast.base.errors import Broken, Unknown
-from holdfast.base.explanation import Complaint
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import SYSTEM_CLOCK, is_cluster_connection_error
-from holdfast.facts.attach import attach_table
-from holdfast.failover.health_checks import reject_data_loss_risk
-from holdfast.observer.observer import ObserverError, RespError
-from holdfast.scenario.guards.safety import require_free_space, require_test_data_allowed
-from holdfast.scenario.injection.injector import injector
-from holdfast.scenario.inspections.comparison import Comparison
-from holdfast.scenario.platform.installation import Installation
-from holdfast.scenario.platform.workloads import Pod, PodLoss
-from holdfast.scenario.traffic import new_ledger
-from holdfast.scenario.world import World
+from holdfast.plugin.checks import Comparison
+from holdfast.plugin.faults import PodLoss, ScenarioFaults, reject_data_loss_risk
+from holdfast.plugin.store import (
+    SYSTEM_CLOCK,
+    Broken,
+    Complaint,
+    ComplaintMatcher,
+    Installation,
+    ObserverError,
+    Pod,
+    RespError,
+    Unknown,
+    World,
+    attach_table,
+    is_cluster_connection_error,
+    new_ledger,
+    without_complaints,
+)
 from holdfast.stores.redis.cluster import redis_of
 from holdfast.stores.redis.view import CacheView
 from holdfast.stores.redis.writer import remove
@@ -164,8 +168,7 @@ class ServerLosses:
 def store_test_value(world: World) -> StoredValue:
     """Write a test value to the master, and wait until every server has it. Raise Broken on timeout."""
     redis = redis_of(world.installation)
-    require_test_data_allowed(redis)
-    require_free_space(redis)
+    redis.require_may_write()
     name = redis.key(f"{new_ledger(redis.system)}:kept:000000")  # in the format that `holdfast uninstall` looks for
     leftover_record = redis.record_leftover_keys()
     world.register("remove the value", lambda: remove(redis, [name], leftover_record), keepable=True)
@@ -229,7 +232,8 @@ def lose_every_server(world: World) -> ServerLosses:
 def _lose_server(world: World, stored: StoredValue, name: str, pod_loss: PodLoss) -> ServerLoss:
     """Crash or kill the named server, wait for it to rejoin, and read the test value from every server."""
     system = world.installation
-    fault_injector = injector(world)
+    faults = ScenarioFaults(world)
+    faults.prepare()
     view = redis_of(system).view()
     pod = next((server.pod for server in view.servers if server.pod.name == name), None)
     if pod is None:
@@ -239,8 +243,7 @@ def _lose_server(world: World, stored: StoredValue, name: str, pod_loss: PodLoss
     loss_kind = "crashed" if pod_loss is PodLoss.CRASH else pod_loss
     is_first = pod_loss is PodLoss.CRASH  # only the first loss is subject to all guards
     started_at = SYSTEM_CLOCK.now()
-    injection = fault_injector.inject(redis_of(system).lost(pod, loss_kind), [], [pod], alongside=not is_first)
-    fault_injector.end(injection)
+    faults.inject_once(redis_of(system).lost(pod, pod_loss), [pod], alongside=not is_first)
     problem = _wait_for_recovery(world, name)
     recovery_s = None if problem else SYSTEM_CLOCK.now() - started_at
     server_readings = _read_from_all_servers(system, stored)

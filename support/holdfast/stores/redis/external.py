@@ -6,27 +6,38 @@ from collections.abc import Iterable, Mapping, Sequence
 from functools import partial
 from typing import Any
 
-from holdfast.base.errors import AccessDenied, Unknown
-from holdfast.base.explanation import Complaint
-from holdfast.base.hosts import with_port
-from holdfast.base.waiting import Deadline
-from holdfast.facts.caveats import attach_caveat
-from holdfast.failover.access import access_denied, merge_denials
-from holdfast.failover.external.store import QUERY_TIMEOUT_S, Identity, NoAnswer, OutsideStore
-from holdfast.observer.observer import RespError, ServerUnreachable
-from holdfast.observer.plan import MAX_PROBE_RUN_S, ProbePlan, StoreProbe
-from holdfast.profiles.tls import UNTRUSTED_STORE_REMEDY
-from holdfast.scenario.platform.installation import Installation
-from holdfast.scenario.platform.store_abilities import ConnectionLimit, ReportsConnectionLimits
-from holdfast.scenario.traffic import DIRECT, Traffic, new_ledger
-from holdfast.scenario.traffic.spec import WritersSpec
+from holdfast.plugin.store import (
+    DIRECT,
+    MAX_PROBE_RUN_S,
+    ClientTls,
+    Complaint,
+    ConnectionLimit,
+    Deadline,
+    Identity,
+    Installation,
+    NoAnswer,
+    OutsideStore,
+    ProbePlan,
+    ReportsConnectionLimits,
+    RespError,
+    ServerUnreachable,
+    StoredRow,
+    StoreProbe,
+    Traffic,
+    Unknown,
+    WritersSpec,
+    access_denied,
+    attach_caveat,
+    new_ledger,
+    with_port,
+)
 from holdfast.stores.redis import authentication, keys, memory, rules, writer
 from holdfast.stores.redis.cluster import redis_of
 from holdfast.stores.redis.connections import limits_from_info
 from holdfast.stores.redis.resp_workload import RespWorkload, parse_info
 from holdfast.stores.redis.section import RedisSection
-from holdfast.verdicts.ledger import StoredRow
 
+_QUERY_TIMEOUT_S = 5.0  # for one query on a new connection, including DNS and TLS
 _DURABILITY_PROMISE = "RD-113"
 # A server's mode -> the symptom and the remedy.
 _UNSUPPORTED_MODES = {
@@ -43,7 +54,7 @@ class ExternalRedis(OutsideStore, RespWorkload, ReportsConnectionLimits):
 
     entry: RedisSection
 
-    def send_to_endpoint(self, *commands: Sequence[str], within: float = QUERY_TIMEOUT_S) -> list[Any]:
+    def send_to_endpoint(self, *commands: Sequence[str], within: float = _QUERY_TIMEOUT_S) -> list[Any]:
         """Send commands over a new connection, and return their replies.
 
         Raise NoAnswer if the server is unreachable, RespError for an error reply, and AccessDenied if its certificate
@@ -54,10 +65,10 @@ class ExternalRedis(OutsideStore, RespWorkload, ReportsConnectionLimits):
             return self.send_commands(host, *commands, port=self.address.port, within=within)
         except ServerUnreachable as error:
             if "CERTIFICATE_VERIFY_FAILED" in error.reason:
-                raise access_denied(self.name, str(error), UNTRUSTED_STORE_REMEDY) from error
+                raise access_denied(self.name, str(error), ClientTls.UNTRUSTED_REMEDY) from error
             raise NoAnswer(error.reason) from error
 
-    def _read_info(self, within: float = QUERY_TIMEOUT_S) -> dict[str, str]:
+    def _read_info(self, within: float = _QUERY_TIMEOUT_S) -> dict[str, str]:
         """Run INFO and return its fields.
 
         Raise NoAnswer if that fails, and AccessDenied if the login is rejected or the server is of an unsupported type.
@@ -111,16 +122,14 @@ class ExternalRedis(OutsideStore, RespWorkload, ReportsConnectionLimits):
         """
         key = self.entry.key_prefix + keys.unused_name()
         problems: list[str] = []
-        denials: list[AccessDenied] = []
+        errors: list[RespError] = []
         for command in (["MGET", key], ["SET", key, "", "XX"]):
             try:
                 self.send_to_endpoint(command)
             except RespError as error:
                 problems.append(f"{self.address} rejects {command[0]}: {error}")
-                if denial := authentication.to_access_error(self.name, str(self.address), error, self.entry.user):
-                    denials.append(denial)
-        if denials:
-            raise merge_denials(denials)
+                errors.append(error)
+        authentication.raise_all_denials(self.name, str(self.address), errors, self.entry.user)
         return problems
 
     def risks(self, deadline: Deadline) -> Sequence[Complaint]:
@@ -167,7 +176,7 @@ class ExternalRedis(OutsideStore, RespWorkload, ReportsConnectionLimits):
         system = self.system
         ledger = new_ledger(system)
         prefix = self.entry.key_prefix
-        if problems := self.unsettled(Deadline(QUERY_TIMEOUT_S)) or self._check_probe_commands():
+        if problems := self.unsettled(Deadline(_QUERY_TIMEOUT_S)) or self._check_probe_commands():
             raise Unknown(f"{problems[0]}, so nothing was written")
         reserve = 0 if system.profile.may_lose_data(self.name) else memory.RESERVE_BYTES
         target = {"host": with_port(self.address.host, self.address.port), "outside": True}
@@ -190,7 +199,7 @@ class ExternalRedis(OutsideStore, RespWorkload, ReportsConnectionLimits):
         written = keys.written_keys(self.entry.key_prefix, traffic, DIRECT)
         keys.delete(self._send_to_primary, written)
 
-    def _send_to_primary(self, *commands: Sequence[str], within: float = QUERY_TIMEOUT_S) -> list[Any]:
+    def _send_to_primary(self, *commands: Sequence[str], within: float = _QUERY_TIMEOUT_S) -> list[Any]:
         """Send commands and return their replies. Raise Unknown if the server that replied is not a primary.
 
         A former primary's replies would mislead, because it may have keys that its successor lacks.

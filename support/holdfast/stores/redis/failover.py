@@ -7,20 +7,24 @@ from collections import Counter
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 
-from holdfast.base.english import format_value
-from holdfast.base.errors import Unknown
-from holdfast.base.expect import expect
-from holdfast.base.explanation import Complaint
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.facts.attach import attach_table
-from holdfast.failover.failover import Failover, require_write_downtime_within
-from holdfast.profiles.stores import CACHE
-from holdfast.scenario.incident import Incident
-from holdfast.scenario.judging.blame import attribute_to, record_causes
-from holdfast.scenario.judging.judgement import ReportRow
-from holdfast.scenario.world import World
+from holdfast.plugin.store import (
+    Complaint,
+    ComplaintMatcher,
+    Failover,
+    LedgerVerdict,
+    Measurement,
+    Unknown,
+    World,
+    attach_table,
+    expect,
+    format_value,
+    record_causes,
+    without_complaints,
+)
+from holdfast.plugin.traffic import Attempt, Incident
 from holdfast.stores.redis import rules
 from holdfast.stores.redis.cluster import redis_of
+from holdfast.stores.redis.section import CACHE
 from holdfast.stores.redis.view import (
     CacheView,
     SentinelView,
@@ -30,9 +34,6 @@ from holdfast.stores.redis.view import (
     sentinels_without_replicas,
 )
 from holdfast.stores.redis.writer import compare_writes_with_pod
-from holdfast.verdicts.attempts import Attempt
-from holdfast.verdicts.ledger import LedgerVerdict
-from holdfast.verdicts.verdict import Measurement
 
 _SWITCH_EVENT = "+switch-master"
 _LOG_WINDOW_S = 300  # how far back the Sentinels' logs are read
@@ -64,7 +65,7 @@ class MasterFailover(Failover):
         They include dead members that the Sentinels still listed before the fault.
         """
         redis = redis_of(self.system)
-        dead_members = attribute_to(redis.name, rules.detect_dead_members(self.before, redis.entry))
+        dead_members = [finding.of(redis.name) for finding in rules.detect_dead_members(self.before, redis.entry)]
         return [*Failover.downtime_causes(self, limit), *record_causes(self.world, dead_members)]
 
     def explain(self, seen: Measurement, limit: float) -> Sequence[Complaint]:
@@ -77,7 +78,10 @@ class MasterFailover(Failover):
         causes = causes or rules.detect_refusals_without_replica(
             self.traffic.attempts(seen.probe), self.fault_started_at
         )
-        return [*Failover.explain(self, seen, limit), *record_causes(self.world, attribute_to(self.store.name, causes))]
+        return [
+            *Failover.explain(self, seen, limit),
+            *record_causes(self.world, [cause.of(self.store.name) for cause in causes]),
+        ]
 
     def require_promotion(self, limit: float | None, reason: str) -> None:
         """Wait until a replica is promoted. On timeout, raise Broken with `reason` as the headline.
@@ -118,9 +122,9 @@ class MasterFailover(Failover):
         if writes := self.world.things.find(WritesWithoutReplica):  # the write probe has already stopped
             expect(writes, accepts_writes_again(limit), f"The cache did not accept new data again within {limit:g} s")
         else:
-            require_write_downtime_within(self, self.noun, limit)
+            Failover.require_writes_resume(self, limit)
 
-    def figures(self, limit: float) -> Sequence[ReportRow]:
+    def figures(self, limit: float) -> Sequence[tuple[str, str]]:
         """Return report rows with the master before and after the fault, and the number of unreplicated writes."""
         del limit
         master = redis_of(self.system).view().master

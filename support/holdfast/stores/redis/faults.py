@@ -7,14 +7,18 @@ from dataclasses import dataclass
 
 from hamcrest import equal_to
 
-from holdfast.base.waiting import Deadline
-from holdfast.faults import effects
-from holdfast.faults.intents import ByItself, Remedy
-from holdfast.faults.processes import ContainerRef, container_state
-from holdfast.faults.proof import FaultFailed, wait_for_evidence
-from holdfast.faults.spec import BaseFault, FaultSpec
-from holdfast.kube.client import Cluster
-from holdfast.observer.run import ObserverError
+from holdfast.plugin.faults import (
+    BaseFault,
+    ByItself,
+    Cluster,
+    ContainerRef,
+    FaultFailed,
+    FaultSpec,
+    container_state,
+    effects,
+    wait_for_evidence,
+)
+from holdfast.plugin.store import Deadline, ObserverError
 
 # Sends a command to the named pod. Raises ObserverError if the server does not respond.
 SendToPod = Callable[[str, Sequence[str]], None]
@@ -51,7 +55,7 @@ class ClientsPaused(BaseFault):
             container_state(cluster, place, must_be_ready=True)
         return "responding"
 
-    def remedies(self) -> Sequence[Remedy]:
+    def remedies(self) -> Sequence[ByItself]:
         """Return how the fault is reverted if holdfast dies: the pause simply expires."""
         return [ByItself(f"the servers resume after {self.seconds:g} s")]
 

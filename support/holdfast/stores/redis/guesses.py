@@ -2,10 +2,8 @@
 
 from __future__ import annotations
 
-from holdfast.base.errors import Unknown
-from holdfast.findings import rules as general
-from holdfast.findings.finding import Finding
-from holdfast.observer.observer import ObserverError, RespError
+from holdfast.plugin.store import Finding, ObserverError, RespError, Unknown
+from holdfast.plugin.store import rules as general
 from holdfast.stores.redis import rules
 from holdfast.stores.redis.cluster import Redis
 

@@ -7,29 +7,37 @@ import secrets
 from collections.abc import Callable, Sequence
 from typing import Any
 
-from holdfast.base.english import the
-from holdfast.base.errors import Unknown, explanation_of
-from holdfast.base.ownership import owns_value, run_of
-from holdfast.facts.caveats import attach_caveat
-from holdfast.failover.writers import PEER_PROBE_PATTERN
-from holdfast.kube import ApiError
-from holdfast.observer.agent.ledger_ids import KEY_TTL_S
-from holdfast.observer.data_lifetime import key_ttl_s
-from holdfast.observer.leftovers import Leftover, LeftoverCounter
-from holdfast.observer.observer import ObserverError, RespError
-from holdfast.observer.plan import MAX_PROBE_RUN_S
-from holdfast.scenario.guards.safety import MEMBER_QUERY_TIMEOUT_S
-from holdfast.scenario.platform.installation import Installation
-from holdfast.scenario.traffic import DIRECT, Traffic
-from holdfast.verdicts.attempts import Attempt
-from holdfast.verdicts.ledger import StoredRow, row_of_note
+from holdfast.plugin.faults import ApiError
+from holdfast.plugin.ownership import owns_value, run_of
+from holdfast.plugin.store import (
+    DIRECT,
+    MAX_PROBE_RUN_S,
+    MEMBER_QUERY_TIMEOUT_S,
+    EndpointWriters,
+    Installation,
+    Leftover,
+    LeftoverCounter,
+    ObserverError,
+    RespError,
+    StoredRow,
+    Traffic,
+    Unknown,
+    attach_caveat,
+    explanation_of,
+    is_watch_run,
+    row_of_note,
+    the,
+)
+from holdfast.plugin.traffic import Attempt
 
 # Sends commands to one server over one connection, and returns their replies. It accepts a timeout as `within`.
 SendCommands = Callable[..., list[Any]]
 
+KEY_TTL_S = 3600
+_WATCH_KEY_TTL_S = 4 * 3600
 _LEFTOVER_KIND = "keys of holdfast's writers"
 # A test key ends with the ledger's id, the probe's name and a sequence number.
-_TEST_KEY = re.compile(rf"-[0-9a-f]{{6}}:(copied|beside|kept|{DIRECT}|{PEER_PROBE_PATTERN}):\d{{6}}$")
+_TEST_KEY = re.compile(rf"-[0-9a-f]{{6}}:(copied|beside|kept|{DIRECT}|{EndpointWriters.PEER_NAME_PATTERN}):\d{{6}}$")
 _IN_USE_S = MAX_PROBE_RUN_S + 300  # how long after a write its scenario may still read the key back
 _READ_BACK_S = 300  # the writers stop this long before their first key expires
 _SCAN_COUNT = 10_000  # one SCAN of this many keys takes the server a few milliseconds
@@ -55,9 +63,13 @@ def written_keys(prefix: str, traffic: Traffic, *probes: str) -> list[str]:
     return keys
 
 
+def _key_ttl_s() -> int:
+    return _WATCH_KEY_TTL_S if is_watch_run() else KEY_TTL_S
+
+
 def lifetime_settings() -> dict[str, int]:
     """Return the probe settings for its keys' time to live, and for how long it may therefore run."""
-    return {"ttl_s": key_ttl_s(), "longest_run_s": key_ttl_s() - _READ_BACK_S}
+    return {"ttl_s": _key_ttl_s(), "longest_run_s": _key_ttl_s() - _READ_BACK_S}
 
 
 def unused_name() -> str:
@@ -67,11 +79,11 @@ def unused_name() -> str:
 
 def record_leftover_keys(system: Installation, store: str, prefix: str) -> LeftoverCounter:
     """Record that this run may leave test keys behind, and return that record. Call this before the first write."""
-    lifetime = "an hour" if key_ttl_s() == KEY_TTL_S else f"{key_ttl_s() // 3600} hours"
+    lifetime = "an hour" if _key_ttl_s() == KEY_TTL_S else f"{_key_ttl_s() // 3600} hours"
     remedy = f"They expire within {lifetime}; `holdfast uninstall` removes them at once."
-    writing_s = MAX_PROBE_RUN_S if key_ttl_s() == KEY_TTL_S else key_ttl_s()
+    writing_s = MAX_PROBE_RUN_S if _key_ttl_s() == KEY_TTL_S else _key_ttl_s()
     keys = Leftover(
-        f'the store "{store}"', _LEFTOVER_KIND, f"{prefix}{system.run}-", remedy, expires_s=writing_s + key_ttl_s()
+        f'the store "{store}"', _LEFTOVER_KIND, f"{prefix}{system.run}-", remedy, expires_s=writing_s + _key_ttl_s()
     )
     return system.left_data.track(keys, counted=False)
 

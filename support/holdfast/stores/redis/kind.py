@@ -5,34 +5,34 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 
-from holdfast.base.errors import AccessDenied, Unknown
-from holdfast.base.expect import expect
-from holdfast.base.explanation import Complaint
-from holdfast.base.waiting import Deadline, is_cluster_connection_error
-from holdfast.failover.access import collect_all_problems, merge_denials
-from holdfast.failover.store import Kind
-from holdfast.faults.node_agent.fault import why_no_agent
-from holdfast.faults.processes import ContainerRef, why_cannot_freeze
-from holdfast.findings.finding import Finding
-from holdfast.kube import Cluster
-from holdfast.kube.workloads import is_ready, list_owned_pods
-from holdfast.observer.observer import ObserverError, RespError
-from holdfast.profiles import Profile
-from holdfast.profiles.stores import CACHE
-from holdfast.scenario.guards.safety import require_free_space
-from holdfast.scenario.platform.store_abilities import (
+from holdfast.plugin.faults import Cluster, ContainerRef, why_cannot_freeze
+from holdfast.plugin.kube import is_ready, list_owned_pods
+from holdfast.plugin.store import (
+    Complaint,
     ConnectionLimit,
+    Deadline,
     ExplainsLostWrites,
+    Finding,
+    Kind,
+    LedgerVerdict,
+    ObserverError,
+    Pod,
+    Profile,
     ReadsMembers,
     ReportsConnectionLimits,
     ReportsOtherRisks,
     ReportsPartitionRisks,
+    RespError,
+    StoredRow,
+    Traffic,
+    Unknown,
     VerifiesGuesses,
+    World,
     WritesToMember,
+    collect_all_problems,
+    expect,
+    is_cluster_connection_error,
 )
-from holdfast.scenario.platform.workloads import Pod
-from holdfast.scenario.traffic import Traffic
-from holdfast.scenario.world import World
 from holdfast.stores.redis import (
     authentication,
     discovery,
@@ -52,10 +52,9 @@ from holdfast.stores.redis.connections import limits_from_info
 from holdfast.stores.redis.external import ExternalRedis
 from holdfast.stores.redis.keys import unused_name
 from holdfast.stores.redis.resp_workload import parse_info
-from holdfast.stores.redis.section import RedisSection, SentinelSection
+from holdfast.stores.redis.section import CACHE, RedisSection, SentinelSection
 from holdfast.stores.redis.sentinels import Sentinels
 from holdfast.stores.redis.victims import VICTIMS
-from holdfast.verdicts.ledger import LedgerVerdict, StoredRow
 
 
 class RedisStore(
@@ -103,7 +102,7 @@ class RedisStore(
 
     def write(self) -> Traffic:
         """Check that there is space for test data, then start a write probe on each endpoint."""
-        require_free_space(self)
+        self.require_may_write()
         return writer.start_write_probes(self.system)
 
     def write_beside(self, traffic: Traffic, leader: Pod) -> str:
@@ -144,19 +143,16 @@ class RedisStore(
         if not pods:
             return
         pod = pods[0]
-        denials: list[AccessDenied] = []
+        errors: list[RespError] = []
         for command in commands:
             try:
                 self.send_commands(pod.ip, command)
             except RespError as error:
-                if error.code != "NOPERM":
-                    continue
-                if denial := authentication.to_access_error(self.name, pod.name, error, self.entry.user):
-                    denials.append(denial)
+                if error.code == "NOPERM":
+                    errors.append(error)
             except ObserverError:  # `_check_master_access` has already reported that
                 break
-        if denials:
-            raise merge_denials(denials)
+        authentication.raise_all_denials(self.name, pod.name, errors, self.entry.user)
 
     def _require_sentinel_access(self) -> None:
         """Raise AccessDenied if this Redis has Sentinels and they deny holdfast access."""
@@ -236,7 +232,7 @@ def _why_servers_cannot_freeze(cluster: Cluster, profile: Profile) -> str:
 
     This affects only Cluster mode, because any other Redis can fall back to CLIENT PAUSE.
     """
-    if not why_no_agent(profile):
+    if profile.allow.node_agent:
         return ""
     for name, entry in profile.section(CACHE).items():
         namespace = profile.namespace_of(name)

@@ -5,12 +5,8 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 
-from holdfast.base.errors import Unknown
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.findings.finding import Finding
-from holdfast.kube.quantities import container_limit
-from holdfast.observer.observer import RespError
-from holdfast.scenario.platform.workloads import Pod
+from holdfast.plugin.kube import container_limit
+from holdfast.plugin.store import ComplaintMatcher, Finding, Pod, RespError, Unknown, without_complaints
 from holdfast.stores.redis import authentication, rules
 from holdfast.stores.redis.cluster import Redis, parse_info
 from holdfast.stores.redis.keys import unused_name

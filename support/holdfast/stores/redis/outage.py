@@ -2,15 +2,11 @@
 
 from __future__ import annotations
 
-from holdfast.base.english import the
-from holdfast.base.errors import Skipped
-from holdfast.failover.failover import Failover, prepare_failover
-from holdfast.faults.crashes import PodsKilled
-from holdfast.profiles.stores import CACHE
-from holdfast.scenario.world import World
+from holdfast.plugin.faults import PodsKilled, prepare_failover
+from holdfast.plugin.store import Failover, Skipped, World, startup_budget, the
 from holdfast.stores.redis.cluster import redis_of
+from holdfast.stores.redis.section import CACHE
 from holdfast.stores.redis.writer import service_addresses
-from holdfast.verdicts import recovery_budget
 
 
 def kill_all_redis_pods(world: World) -> Failover:
@@ -22,4 +18,4 @@ def kill_all_redis_pods(world: World) -> Failover:
     incident = prepare_failover(world, CACHE)
     pods = {pod.name: pod for pod in [*redis.ready_pods(), *lookup_workload.ready_pods()]}
     fault = PodsKilled(redis.system.namespace, list(pods))
-    return incident.strike(fault, recovery_budget.startup_budget(), list(pods.values()))
+    return incident.strike(fault, startup_budget(), list(pods.values()))

@@ -6,14 +6,10 @@ import contextlib
 import re
 from collections.abc import Iterator, Mapping
 
-from holdfast.base.errors import Unknown
-from holdfast.discovery.workload import workloads
-from holdfast.failover.base_store import main_data_folder
-from holdfast.findings.finding import Finding
-from holdfast.kube import ApiError
-from holdfast.kube.workloads import outlives_pod
-from holdfast.observer.observer import ObserverError, RespError
-from holdfast.scenario.platform.workloads import Pod
+from holdfast.plugin.discovery import Finding, workloads
+from holdfast.plugin.faults import ApiError
+from holdfast.plugin.kube import outlives_pod
+from holdfast.plugin.store import ObserverError, Pod, RespError, Unknown
 from holdfast.stores.redis import rules, startup_directives
 from holdfast.stores.redis.cluster import Redis
 from holdfast.stores.redis.configuration import RedisStartupConfig
@@ -78,7 +74,7 @@ def _check_server(redis: Redis, pod: Pod) -> Iterator[Finding]:
     if info.get("aof_enabled") == "1":
         off_at_start = _starts_without_aof(redis, pod, info, at_start)
         body = redis.system.cluster.get("pods", pod.name, redis.system.namespace)
-        on_volume = outlives_pod(body, redis.entry.container, main_data_folder(redis, pod))
+        on_volume = outlives_pod(body, redis.entry.container, redis.main_data_folder(pod))
         yield from rules.detect_unreliable_aof(pod.name, info, promises, off_at_start=off_at_start, on_volume=on_volume)
     else:
         yield rules.running_without_aof(pod.name, redis.setting(pod, "save"), promises)

@@ -7,11 +7,17 @@ from collections.abc import Mapping, Sequence
 from functools import cached_property
 from typing import Any
 
-from holdfast.failover.access import Access, access_denied
-from holdfast.failover.credentials import password_of, tls_of
-from holdfast.observer.observer import ObserverError, RespError, ServerUnreachable
-from holdfast.scenario.platform.installation import Installation
-from holdfast.scenario.platform.workloads import Workload
+from holdfast.plugin.store import (
+    Access,
+    Installation,
+    ObserverError,
+    RespError,
+    ServerUnreachable,
+    Workload,
+    access_denied,
+    password_of,
+    tls_of,
+)
 from holdfast.stores.redis import authentication
 from holdfast.stores.redis.section import RedisSection, SentinelSection
 

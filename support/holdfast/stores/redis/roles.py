@@ -9,16 +9,20 @@ from threading import Event
 
 from hamcrest import equal_to
 
-from holdfast.base.errors import Unknown
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
-from holdfast.facts.attach import attach_table
-from holdfast.kube import ApiError
-from holdfast.observer.observer import ObserverError, RespError
-from holdfast.scenario.injection.injector import injector
-from holdfast.scenario.platform.installation import Installation
-from holdfast.scenario.platform.workloads import Pod, PodLoss
-from holdfast.scenario.world import World
+from holdfast.plugin.faults import ApiError, PodLoss, ScenarioFaults
+from holdfast.plugin.store import (
+    SYSTEM_CLOCK,
+    ComplaintMatcher,
+    Deadline,
+    Installation,
+    ObserverError,
+    Pod,
+    RespError,
+    Unknown,
+    World,
+    attach_table,
+    without_complaints,
+)
 from holdfast.stores.redis.cluster import parse_info, redis_of
 from holdfast.stores.redis.switchover import SentinelFailover
 from holdfast.stores.redis.view import CacheView
@@ -167,7 +171,7 @@ def _ensure_first_pod_is_replica(world: World) -> None:
             cache.sentinels.master,
             lambda command: cache.send_to_sentinel(sentinel, command)[0],
         )
-        injector(world).inject_once(switchover, [])
+        ScenarioFaults(world).inject_once(switchover, [])
         redis_of(world.installation).await_rejoin(world, world.suite.limits.rejoin)
 
 
@@ -187,7 +191,7 @@ def restart_first_pod_as_replica(world: World) -> RestartedServer:
     world.clean_ups.add("stop sampling the servers' roles", sampler.stop)
     started_at = SYSTEM_CLOCK.now()
     sampler.start()
-    injector(world).inject_once(redis_of(system).lost(first.pod, PodLoss.KILL), [first.pod])
+    ScenarioFaults(world).inject_once(redis_of(system).lost(first.pod, PodLoss.KILL), [first.pod])
     _wait_for_replacement(world, first.pod)
     sampler.stop()
     if sampler.error:

@@ -9,22 +9,26 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from functools import partial
 
-from holdfast.discovery.workload import DeclaredWorkload, StoreData
-from holdfast.findings import rules as general
-from holdfast.findings.change import Change
-from holdfast.findings.finding import Finding, PromiseIds, Rule, Stops
-from holdfast.findings.guesses import as_guess
-from holdfast.findings.keepers import change_in_words, is_known
-from holdfast.findings.rules import COPY_FIRST
-from holdfast.findings.scope import PromisesAtRisk
-from holdfast.findings.workload import new_claim_warning
-from holdfast.kube import Json
+from holdfast.plugin.discovery import (
+    Change,
+    DeclaredWorkload,
+    Finding,
+    Json,
+    PromisesAtRisk,
+    Rule,
+    Stops,
+    StoreData,
+    as_guess,
+    change_in_words,
+    is_known,
+)
+from holdfast.plugin.discovery import rules as general
+from holdfast.plugin.traffic import Attempt
 from holdfast.stores.redis import startup_directives
 from holdfast.stores.redis.changes import FixBuilders, RedisReconfigurer
 from holdfast.stores.redis.configuration import RedisStartupConfig
 from holdfast.stores.redis.section import RedisSection
 from holdfast.stores.redis.view import CacheView
-from holdfast.verdicts.attempts import Attempt
 
 Info = Mapping[str, str]  # a server's reply to INFO
 
@@ -73,7 +77,7 @@ AOF_OFF_AT_START = Rule(
 AOF_NOT_ON_VOLUME = Rule(
     "redis-aof-not-on-volume",
     summary="the data directory (`dir`) is not on a persistent volume",
-    fix=f"{COPY_FIRST} Put Redis's `dir` on a PersistentVolumeClaim.",
+    fix=f"{general.COPY_FIRST} Put Redis's `dir` on a PersistentVolumeClaim.",
     stops=Stops.PRIMARY,
     chart_values={
         "bitnami-redis-master": {"master": {"persistence": {"enabled": True}}},
@@ -91,7 +95,7 @@ AOF_UNWRITABLE = Rule(
 _AOF_IS_WRITTEN = "aof_enabled:1|aof_rewrite_in_progress:0|aof_rewrite_scheduled:0|aof_last_bgrewrite_status:ok"
 
 
-def detect_no_aof_in_manifests(configuration: RedisStartupConfig, promises: PromiseIds) -> Iterator[Finding]:
+def detect_no_aof_in_manifests(configuration: RedisStartupConfig, promises: Sequence[str]) -> Iterator[Finding]:
     """Yield a finding if the manifests start the server without an append-only file."""
     if configuration.appendonly != "no":
         return
@@ -103,7 +107,7 @@ def detect_no_aof_in_manifests(configuration: RedisStartupConfig, promises: Prom
     yield as_guess(NO_AOF.found(text, promises), unless=is_certain)
 
 
-def running_without_aof(pod: str, save: str | None, promises: PromiseIds) -> Finding:
+def running_without_aof(pod: str, save: str | None, promises: Sequence[str]) -> Finding:
     """Return the finding for a running server that has no append-only file.
 
     `save` is the server's snapshot schedule, or None if that setting cannot be read.
@@ -118,7 +122,7 @@ def running_without_aof(pod: str, save: str | None, promises: PromiseIds) -> Fin
 
 
 def detect_unreliable_aof(
-    pod: str, info: Info, promises: PromiseIds, *, off_at_start: bool, on_volume: bool
+    pod: str, info: Info, promises: Sequence[str], *, off_at_start: bool, on_volume: bool
 ) -> Iterator[Finding]:
     """Yield a finding for each reason why a server's append-only file would not restore its data after a restart."""
     if off_at_start:
@@ -150,7 +154,7 @@ def _enable_aof(servers: RedisReconfigurer, _finding: Finding) -> list[Change]:
 def _enable_aof_on_new_volume(workload: DeclaredWorkload) -> list[Change]:
     """Return the changes that add a persistent volume and enable the append-only file on it."""
     enable = "Set `appendonly yes`."
-    add_volume = general.ON_VOLUME + new_claim_warning(workload)
+    add_volume = general.volume_advice(workload)
     if is_known(workload, NO_AOF) and is_known(workload, AOF_NOT_ON_VOLUME):
         return [change_in_words(workload, NO_AOF, enable), change_in_words(workload, AOF_NOT_ON_VOLUME, add_volume)]
     # Helm values for only one of the two changes would empty the store for nothing, so use a rule without values.
@@ -200,7 +204,7 @@ def detect_eviction_in_manifests(configuration: RedisStartupConfig) -> Iterator[
 
 
 def detect_eviction_at_start(
-    pod: str, info: Info, at_start: RedisStartupConfig, promises: PromiseIds
+    pod: str, info: Info, at_start: RedisStartupConfig, promises: Sequence[str]
 ) -> Iterator[Finding]:
     """Yield a finding if a restart would evict keys, because the server holds more than its startup `maxmemory`."""
     limit = startup_directives.parse_size(at_start.certain_value("maxmemory"))
@@ -449,7 +453,7 @@ NO_SECOND_COPY = Rule(
 )
 
 
-def detect_no_second_copy(address: str, info: Info, promises: PromiseIds) -> list[Finding]:
+def detect_no_second_copy(address: str, info: Info, promises: Sequence[str]) -> list[Finding]:
     """Return a finding if a server that has no replica in sync also lacks a working append-only file."""
     if info.get("aof_enabled") != "1":
         text = f"{address} has neither a replica in sync nor an append-only file: if the server fails, data is lost"

@@ -4,11 +4,9 @@ from __future__ import annotations
 
 from pydantic import Field, field_validator, model_validator
 
-from holdfast.profiles.endpoints import EndpointsSection
-from holdfast.profiles.section import Section
-from holdfast.profiles.stores import CACHE, Server
-from holdfast.profiles.tls import ClientTls, section_from_boolean
-from holdfast.profiles.values import Credential
+from holdfast.plugin.store import ClientTls, Credential, EndpointsSection, Section, Server, section_from_boolean
+
+CACHE = "cache"  # what features call a Redis
 
 SENTINELS = "Sentinels"  # a keyword in `writes_to`; it is not a valid Service name, so it cannot clash with one
 

@@ -9,23 +9,15 @@ from collections.abc import Mapping
 from functools import cached_property
 from typing import Any, cast
 
-from holdfast.base.errors import Skipped, Unknown
-from holdfast.base.hosts import is_ip_address
-from holdfast.faults.base import Fault
-from holdfast.faults.node_agent.fault import why_no_agent
-from holdfast.faults.processes import ContainerRef, why_cannot_freeze
-from holdfast.faults.scripts import Processes
-from holdfast.kube import ApiError, Cluster, NotFound
-from holdfast.kube.workloads import is_ready, list_owned_pods, objects_of
-from holdfast.observer.observer import ObserverError, RespError
-from holdfast.profiles import Profile
-from holdfast.profiles.stores import CACHE
-from holdfast.scenario.platform.workloads import Pod
+from holdfast.plugin.faults import ApiError, Cluster, ContainerRef, Fault, NotFound, Processes, why_cannot_freeze
+from holdfast.plugin.kube import is_ready, list_owned_pods
+from holdfast.plugin.store import ObserverError, Pod, Profile, RespError, Skipped, Unknown
 from holdfast.stores.redis.resp_workload import RespWorkload, parse_info, parse_pairs
-from holdfast.stores.redis.section import RedisSection, SentinelSection
+from holdfast.stores.redis.section import CACHE, RedisSection, SentinelSection
 from holdfast.stores.redis.view import SentinelView
 
 _REPLICA_HOST = re.compile(r"^slave\d+:ip=([^,]+)", re.MULTILINE)  # a replica in its master's INFO
+_IP_ADDRESS = re.compile(r"[\d.]+|.*:.*")
 _LOG_LINES = 200
 
 
@@ -89,7 +81,7 @@ class Sentinels(RespWorkload):
         pod = next((candidate for candidate in reversed(self.ready_pods()) if candidate.uid != master.uid), None)
         if pod is None:
             raise Unknown("there is no Sentinel to stop, because none is ready outside the master's pod")
-        lacks_node_agent = why_no_agent(system.profile)
+        lacks_node_agent = not system.profile.allow.node_agent
         if lacks_node_agent and (reason := why_cannot_freeze(system.cluster, self.place(pod), self.processes)):
             raise Skipped(f"a single Sentinel cannot be stopped: {reason}")
         return self.freeze_fault([pod], seconds), pod
@@ -185,7 +177,7 @@ class Sentinels(RespWorkload):
             # The commands are forbidden, or Redis is older than 6.2. The result only helps to explain a failure.
             return []
         hosts = _REPLICA_HOST.findall(str(info)) if parse_pairs(setting).get("resolve-hostnames") == "no" else []
-        return [host for host in hosts if not is_ip_address(host)]
+        return [host for host in hosts if not _IP_ADDRESS.fullmatch(host)]
 
     def _was_reset(self, pod: Pod) -> bool:
         """Return whether the Sentinel's recent log shows a SENTINEL RESET, with no replica discovered since."""
@@ -212,14 +204,14 @@ def _can_be_scaled(cluster: Cluster, namespace: str, redis: RedisSection) -> boo
     if entry is None or not entry.statefulset or len(entry.names) > 1 or entry.name in redis.names:
         return False
     try:
-        return not objects_of(cluster, namespace, entry)[0]["metadata"].get("ownerReferences")
+        return not cluster.get("statefulsets", entry.name, namespace)["metadata"].get("ownerReferences")
     except NotFound:  # the scenario reports that the cluster differs from the profile
         return True
 
 
 def why_no_sentinel_can_stop(cluster: Cluster, profile: Profile) -> str:
     """Return why no Sentinel can be stopped without also stopping a Redis server, or an empty string if one can."""
-    if not why_no_agent(profile):
+    if profile.allow.node_agent:
         return ""
     for name, redis in profile.section(CACHE).items():
         namespace = profile.namespace_of(name)

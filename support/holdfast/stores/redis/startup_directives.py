@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Iterable, Iterator, Mapping
 
-from holdfast.discovery.sources import Sources
+from holdfast.plugin.discovery import Sources
 
 _SERVER_PROGRAM = re.compile(r"(.*/)?(redis|valkey|keydb)-server")
 _MAX_INCLUDE_DEPTH = 4

@@ -8,14 +8,16 @@ from typing import Any
 
 from hamcrest import equal_to, not_
 
-from holdfast.base.waiting import Deadline
-from holdfast.faults.base import NothingToRevert
-from holdfast.faults.means import SWITCHOVER_SPEC
-from holdfast.faults.processes import ContainerRef
-from holdfast.faults.proof import FaultFailed, wait_for_evidence
-from holdfast.faults.spec import BaseFault
-from holdfast.kube.client import Cluster
-from holdfast.observer.observer import RespError
+from holdfast.plugin.faults import (
+    BaseFault,
+    Cluster,
+    ContainerRef,
+    FaultFailed,
+    NothingToRevert,
+    means,
+    wait_for_evidence,
+)
+from holdfast.plugin.store import Deadline, RespError
 
 _PROMOTABLE_TIMEOUT_S = 45.0  # a Sentinel polls each replica every 10 s, and after a restart some replies are stale
 
@@ -24,7 +26,7 @@ _PROMOTABLE_TIMEOUT_S = 45.0  # a Sentinel polls each replica every 10 s, and af
 class SentinelFailover(BaseFault, NothingToRevert):
     """A fault that asks the Sentinel at `place` to promote a replica."""
 
-    spec = replace(SWITCHOVER_SPEC, kind="cache-master-move")
+    spec = replace(means.SWITCHOVER_SPEC, kind="cache-master-move")
 
     place: ContainerRef
     master: str  # the name under which the Sentinels monitor the master

@@ -9,16 +9,11 @@ from __future__ import annotations
 from dataclasses import replace
 from functools import partial
 
-from holdfast.base.waiting import Deadline
-from holdfast.failover.failover import Failover
-from holdfast.failover.ledger import check_confirmed_data
-from holdfast.profiles.stores import CACHE
-from holdfast.scenario.guards.safety import MEMBER_QUERY_TIMEOUT_S
-from holdfast.scenario.incident import Incident
-from holdfast.scenario.inspections.comparison import Comparison
-from holdfast.scenario.world import World
+from holdfast.plugin.checks import Comparison
+from holdfast.plugin.store import MEMBER_QUERY_TIMEOUT_S, Deadline, Failover, World, check_confirmed_data
+from holdfast.plugin.traffic import Attempt, Incident
 from holdfast.stores.redis.cluster import redis_of
-from holdfast.verdicts.attempts import Attempt
+from holdfast.stores.redis.section import CACHE
 
 REPLICATED_DATA = "data that the cache has copied to a replica"
 DATA_ON_DISK = "data that the cache has saved to disk"

@@ -5,9 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 
-from holdfast.base.explanation import Complaint, distinct_complaints
-from holdfast.base.matchers import ComplaintMatcher, Final, without_complaints
-from holdfast.scenario.platform.workloads import Pod
+from holdfast.plugin.store import Complaint, ComplaintMatcher, Final, Pod, without_complaints
 
 _MAX_LAG_S = 1  # the time since a replica's last acknowledgement
 
@@ -179,7 +177,7 @@ def find_failover_obstacles(view: CacheView, replica_count: int, sentinel_count:
     for server in view.servers:
         if server.role == "slave" and server.master_link_status != "up":
             problems.append(f"{server.pod.name} has no link to its master")
-    return distinct_complaints(problems)
+    return list({str(problem): problem for problem in problems}.values())
 
 
 def _check_sentinel(sentinel: SentinelView, replica_count: int, sentinel_count: int, expected_quorum: int) -> list[str]:

@@ -9,33 +9,40 @@ import contextlib
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 from functools import partial
+from http import HTTPStatus
 from math import inf
 from typing import Any
 
-from holdfast.base.english import the
-from holdfast.base.errors import Unknown
-from holdfast.base.explanation import Explanation
-from holdfast.base.hosts import with_port
-from holdfast.failover.writers import EndpointWriters
-from holdfast.kube import NotFound
-from holdfast.observer.agent.ledger_ids import STORE_FULL_STATUS
-from holdfast.observer.leftovers import LeftoverCounter
-from holdfast.observer.plan import MAX_PROBE_RUN_S, ProbePlan, StoreProbe
-from holdfast.profiles.endpoints import WriteEndpoint
-from holdfast.scenario.incident import Incident
-from holdfast.scenario.platform.installation import Installation
-from holdfast.scenario.platform.workloads import Pod
-from holdfast.scenario.traffic import CACHE, Traffic, new_ledger
+from holdfast.plugin.faults import NotFound
+from holdfast.plugin.store import (
+    MAX_PROBE_RUN_S,
+    EndpointWriters,
+    Explanation,
+    Installation,
+    LedgerVerdict,
+    LeftoverCounter,
+    Pod,
+    ProbePlan,
+    StoredRow,
+    StoreProbe,
+    Traffic,
+    Unknown,
+    WriteEndpoint,
+    compare_writes,
+    new_ledger,
+    the,
+    with_port,
+)
+from holdfast.plugin.traffic import Attempt, Incident
 from holdfast.stores.redis import keys as test_keys
 from holdfast.stores.redis import shards
 from holdfast.stores.redis.cluster import Redis, redis_of
 from holdfast.stores.redis.memory import RESERVE_BYTES
 from holdfast.stores.redis.resp_workload import RespWorkload
 from holdfast.stores.redis.view import CacheView
-from holdfast.verdicts.attempts import Attempt
-from holdfast.verdicts.ledger import LedgerVerdict, StoredRow, compare_writes
 
 PROBE = f"{__package__}.probe"
+LEADING_PROBE = "copied"  # the name of the probe on the first endpoint
 _NODE_LOCAL_PROBE = "beside"  # the name of the probe that runs on the master's node
 _RATE = 20.0  # writes per second on each endpoint, outside of faults
 _FALLBACK_ENDPOINT = WriteEndpoint("servers")  # used if the profile has no write endpoint
@@ -69,7 +76,8 @@ class CacheWriters(EndpointWriters):
     def _require_free_memory(self) -> None:
         """Raise Unknown if a writer has stopped in order not to fill the server's memory."""
         if any(
-            attempt.status == STORE_FULL_STATUS for attempt in self.attempts(*self.endpoint_probes, _NODE_LOCAL_PROBE)
+            attempt.status == HTTPStatus.INSUFFICIENT_STORAGE
+            for attempt in self.attempts(*self.endpoint_probes, _NODE_LOCAL_PROBE)
         ):
             headline = "holdfast stopped writing, because the cache's memory was nearly full"
             remedy = "Raise the cache's `maxmemory`, or lower `most_per_second` in the profile."
@@ -105,7 +113,7 @@ def start_write_probes(system: Installation) -> Traffic:
 
     leftover_record = redis.record_leftover_keys()
     writers = CacheWriters.start(
-        redis, list(targets), build_probe, ledger=ledger, leading=CACHE, rate=_RATE * len(targets)
+        redis, list(targets), build_probe, ledger=ledger, leading=LEADING_PROBE, rate=_RATE * len(targets)
     )
     probe_names = (*writers.writers, _NODE_LOCAL_PROBE)
     # Clean-ups run in reverse order, so this one runs after the probes have stopped and the cache has recovered.
@@ -135,6 +143,7 @@ def start_node_local_probe(redis: Redis, traffic: Traffic, master: Pod) -> str:
     host = with_port(master.ip, redis.entry.port)
     rate = redis.system.cap_rate(_RATE)
     settings = {**redis.login, "host": host, **_key_settings(redis), "waits": False, "keeps": True}
+    settings["ttl_s"] = test_keys.KEY_TTL_S
     probe = StoreProbe(PROBE, _NODE_LOCAL_PROBE, rate, traffic.ledger, settings)
     traffic.specification = replace(
         traffic.specification, titles={**traffic.specification.titles, _NODE_LOCAL_PROBE: "writes on its node"}
