@@ -15,11 +15,8 @@ from holdfast.scenario.injection.hits import calls_to
 from holdfast.scenario.world import BehaveContext
 
 
-@given(
-    "the application runs with its minimum number of pods",
-    formerly="the application runs with as few instances as agreed",
-)
-@given("the website runs with its minimum number of pods", formerly="the website runs with as few instances as agreed")
+@given("the application runs with its minimum number of pods")
+@given("the website runs with its minimum number of pods")
 def application_has_smallest_size(context: BehaveContext) -> None:
     """Check that the autoscaled workload runs its minimum number of pods, all ready. Prepare a later load spike."""
     load_peak.prepare(context.world)
@@ -37,29 +34,20 @@ def number_of_customers_grows(context: BehaveContext, number: int) -> None:
     context.world.things.put(load_ramp.ramp_up(context.world, number))
 
 
-@then(
-    "the number of pods is back between its minimum and maximum within {limit:Duration}",
-    formerly="the number of instances is as agreed again within {limit:Duration}",
-)
+@then("the number of pods is back between its minimum and maximum within {limit:Duration}")
 def size_is_corrected(context: BehaveContext, limit: Duration) -> None:
     """The replica count returns to between its minimum and maximum without manual action."""
     manual_scaling.assert_hpa_corrects(context.world, limit)
 
 
-@then(
-    "enough pods serve the customers within {limit:Duration}",
-    formerly="enough instances serve them within {limit:Duration}",
-)
+@then("enough pods serve the customers within {limit:Duration}")
 def application_has_grown(context: BehaveContext, limit: Duration) -> None:
     """The workload scales up as far as the load needs, within its maximum, and the new pods receive traffic."""
     growth = load_peak.evaluate_scale_up(context.world)
     expect(growth, load_peak.scaled_up_within(limit), "The application did not scale up with the load")
 
 
-@then(
-    "the extra pods are stopped within {limit:Duration} after the rush",
-    formerly="the extra instances are stopped within {limit:Duration} after the rush",
-)
+@then("the extra pods are stopped within {limit:Duration} after the rush")
 def extra_instances_are_stopped(context: BehaveContext, limit: Duration) -> None:
     """The workload scales down to its minimum in time and stays there, without going lower or rising again."""
     load_peak.assert_scaled_down(context.world, limit)

@@ -12,20 +12,20 @@ from holdfast.runner.grammar import then, when
 from holdfast.scenario.world import BehaveContext
 
 
-@when("a pod that {demand:Demand} is started", formerly="a program that {demand:Demand} is started")
+@when("a pod that {demand:Demand} is started")
 def program_is_started(context: BehaveContext, demand: str) -> None:
     """Test the namespace's quota by trying to create a pod with these CPU and memory needs. The pod never runs."""
     context.world.things.put(quota.try_to_create_pod(context.world, demand))
 
 
-@then("the refused pod does not exist", formerly="nothing of it remains")
+@then("the refused pod does not exist")
 def nothing_of_it_remains(context: BehaveContext) -> None:
     """The attempt to create a pod that must be rejected has left no pod in the cluster."""
     attempt = context.world.things.get(quota.AdmissionAttempt)
     expect(attempt, quota.has_left_nothing(), "A pod that should have been rejected exists in the cluster")
 
 
-@then("the pod gets the default CPU and memory that the profile lists", formerly="it gets exactly the agreed share")
+@then("the pod gets the default CPU and memory that the profile lists")
 def program_gets_agreed_share(context: BehaveContext) -> None:
     """A pod that sets no resource requests or limits gets the defaults that the profile lists."""
     attempt = context.world.things.get(quota.AdmissionAttempt)
@@ -33,10 +33,7 @@ def program_gets_agreed_share(context: BehaveContext) -> None:
     expect(attempt, matcher, "A pod without resource settings did not get the default CPU and memory")
 
 
-@then(
-    "at least {share:Percent} of every resource quota is left at the system's maximum size",
-    formerly="at least {share:Percent} of every resource is left",
-)
+@then("at least {share:Percent} of every resource quota is left at the system's maximum size")
 def resources_are_left(context: BehaveContext, share: Decimal) -> None:
     """At the system's maximum size, this share of each quota (CPU, memory and others) is still free."""
     need = inspect_system(context.world, capacity.ResourceNeed, capacity.compute_peak_need)
@@ -51,7 +48,7 @@ def no_secret_can_be_read(context: BehaveContext, place: str) -> None:
     secrecy.assert_no_secret_exposed(context.world, place)
 
 
-@then("every pod uses {what:Used}", formerly="every instance uses {what:Used}")
+@then("every pod uses {what:Used}")
 def every_instance_uses(context: BehaveContext, what: str) -> None:
     """Every running pod has the current settings, or gets its password from the expected source."""
     uses.assert_pods_use(context.world, what)

@@ -15,10 +15,7 @@ def customers_open_shop(context: BehaveContext, number: int, name: str) -> None:
     context.world.things.put(request_logs.request_through_ingress(context.world.installation, number, name))
 
 
-@when(
-    "customers visit the website through every ingress address",
-    formerly="customers visit the website through every entrance",
-)
+@when("customers visit the website through every ingress address")
 def customers_visit_website(context: BehaveContext) -> None:
     """Request the website through each ingress node, ten times per pod. Expect the page of its public address."""
     visits = ingress_nodes.request_at_every_address(context.world.installation)
@@ -26,10 +23,7 @@ def customers_visit_website(context: BehaveContext) -> None:
     outside.require_reachable_from_outside(context.world.installation, visits.pages.values())
 
 
-@when(
-    "browsers check the certificate of the website at every ingress address",
-    formerly="browsers check the certificate of the website at every entrance",
-)
+@when("browsers check the certificate of the website at every ingress address")
 def browsers_check_certificate(context: BehaveContext) -> None:
     """Verify the TLS certificate at each ingress against the public CAs, and the profile's private CA if any."""
     context.world.things.put(certificates.read_certificates(context.world.installation))
@@ -53,16 +47,13 @@ def every_request_reaches_the_application(context: BehaveContext) -> None:
     request_logs.assert_requests_logged(context.world)
 
 
-@then(
-    "every running pod has served at least one request",
-    formerly="every running instance has served at least one of them",
-)
+@then("every running pod has served at least one request")
 def every_instance_has_served(context: BehaveContext) -> None:
     """Every pod of the proxy and of the application has received at least one of the requests."""
     request_logs.assert_every_pod_served(context.world)
 
 
-@then("the customers are told that there is no such shop", formerly="they are told that there is no such shop")
+@then("the customers are told that there is no such shop")
 def they_are_told_that_there_is_no_shop(context: BehaveContext) -> None:
     """The ingress rejects the requests, because it has no route for their host name."""
     requests = context.world.things.get(request_logs.CustomerRequests)

@@ -8,9 +8,7 @@ from holdfast.runner.vocabulary import Duration
 from holdfast.scenario.world import BehaveContext
 
 
-@given(
-    "customers keep starting background jobs", formerly="customers keep ordering work that is done in the background"
-)
+@given("customers keep starting background jobs")
 def customers_order_work(context: BehaveContext) -> None:
     """Keep submitting the job that the profile describes under `background`, at the rate given there."""
     context.world.things.put(watch.start_jobs(context.world))

@@ -50,10 +50,7 @@ def no_part_restarts(context: BehaveContext, span: Duration) -> None:
     )
 
 
-@then(
-    "each internal address leads to all of its ready pods, and to no others",
-    formerly="each address leads to exactly the instances that work",
-)
+@then("each internal address leads to all of its ready pods, and to no others")
 def each_address_leads_to_working_instances(context: BehaveContext) -> None:
     """The endpoints of each Service are exactly its ready pods."""
     addresses = inspect_system(context.world, readiness.InternalAddresses, readiness.read_service_endpoints).addresses
@@ -71,10 +68,7 @@ def data_lies_on_own_disks(context: BehaveContext) -> None:
     )
 
 
-@when(
-    "the proxy calls the application at its internal address",
-    formerly="the front calls the application at its internal address",
-)
+@when("the proxy calls the application at its internal address")
 def proxy_calls_application(context: BehaveContext) -> None:
     """Send requests from a proxy pod to the application's Service, on every port in the profile."""
     context.world.things.put(request_logs.request_from_front_pod(context.world.installation))
@@ -89,7 +83,3 @@ def answers_come_from_installed_version(context: BehaveContext) -> None:
         matcher,
         "A response did not come from the installed version",
     )
-
-
-# Former names, which a team's own steps may import.
-front_opens_shop = proxy_calls_application

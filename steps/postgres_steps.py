@@ -14,20 +14,14 @@ from holdfast.stores.postgres.cluster import postgres_of
 from holdfast.stores.postgres.restore import drill
 
 
-@then(
-    "the unconfirmed writes of the former primary are gone",
-    formerly="nothing that only the former leader had stored is left",
-)
+@then("the unconfirmed writes of the former primary are gone")
 def nothing_is_left(context: BehaveContext) -> None:
     """Rows that only the former primary had written are gone from every member, including that one."""
     rejoin_state = rejoin.read_rejoin_state(context.world, Deadline(context.suite.limits.at_rest))
     expect(rejoin_state, rejoin.has_no_diverged_rows(), "Unconfirmed writes of the former primary are still stored")
 
 
-@then(
-    "the remaining replica has every sale before it is confirmed",
-    formerly="the remaining copy has every sale before it is confirmed",
-)
+@then("the remaining replica has every sale before it is confirmed")
 def remaining_replica_is_synchronous(context: BehaveContext) -> None:
     """While one replica is down, the other becomes the synchronous replica."""
     incident, timeout = Failover.of(context.world), context.suite.limits.at_rest
@@ -40,19 +34,13 @@ def remaining_replica_is_synchronous(context: BehaveContext) -> None:
     )
 
 
-@then(
-    "every replica has the new data within {limit:Duration}",
-    formerly="every copy has the new data within {limit:Duration}",
-)
+@then("every replica has the new data within {limit:Duration}")
 def copies_are_fresh(context: BehaveContext, limit: Duration) -> None:
     """The latest write can be read from every replica in time."""
     replica_checks.require_replicas_current(context.world, limit)
 
 
-@then(
-    "a replica that stays down cannot fill the disk of the primary",
-    formerly="a copy that stays away cannot fill the disk of the leader",
-)
+@then("a replica that stays down cannot fill the disk of the primary")
 def disk_cannot_be_filled(context: BehaveContext) -> None:
     """The settings limit the WAL that the primary keeps for a replication slot to less than its disk size."""
     slot_settings = slots.read_wal_retention(postgres_of(context.world.installation))
@@ -63,72 +51,51 @@ def disk_cannot_be_filled(context: BehaveContext) -> None:
     )
 
 
-@then("the replicas refuse direct writes", formerly="the copies accept no changes of their own")
+@then("the replicas refuse direct writes")
 def copies_refuse_changes(context: BehaveContext) -> None:
     """Every replica rejects a direct write because it is read-only."""
     attempts = replica_checks.try_to_write_to_followers(context.world.installation)
     expect(attempts, replica_checks.are_refused_as_read_only(), "A replica of the database accepts writes")
 
 
-@given(
-    "a client on this node keeps writing to the primary database",
-    formerly="a program on this machine keeps writing to the leading database",
-)
+@given("a client on this node keeps writing to the primary database")
 def somebody_writes_beside_leader(context: BehaveContext) -> None:
     """Start a client on the primary's node that keeps writing to the primary, even during a network partition."""
     system = context.world.installation
     writer.start_member_writer(system, context.world.traffic, system.database.leading_pod())
 
 
-@given(
-    "data has been written to the database for one backup interval",
-    formerly="data has been saved in the database for one round of its backup",
-)
+@given("data has been written to the database for one backup interval")
 def data_has_been_saved(context: BehaveContext) -> None:
     """Write test rows until the database's backup should have some. If backups are rare, do not wait for one."""
     drill.Drill.begin(context.world)
 
 
-@when(
-    "the latest backup is restored next to the live database",
-    formerly="the backup as it is now is restored beside the live database",
-    hits=drill.hits,
-)
+@when("the latest backup is restored next to the live database", hits=drill.hits)
 def backup_is_restored(context: BehaveContext) -> None:
     """Restore the backup into an isolated, temporary database. Writes that are not yet backed up count as lost."""
     context.world.things.get(drill.Drill).make_copy()
 
 
-@then(
-    "the restored database accepts writes within {limit:Duration}", formerly="the copy answers within {limit:Duration}"
-)
+@then("the restored database accepts writes within {limit:Duration}")
 def copy_answers(context: BehaveContext, limit: Duration) -> None:
     """The restored database runs independently and accepts writes within the limit."""
     context.world.things.get(drill.StartedRestore).require_within_rto(limit)
 
 
-@then(
-    "the restored database accepts writes within the time that the profile allows",
-    formerly="the copy answers within the agreed time",
-)
+@then("the restored database accepts writes within the time that the profile allows")
 def copy_answers_as_agreed(context: BehaveContext) -> None:
     """The restored database runs independently and accepts writes within the time that the profile sets."""
     context.world.things.get(drill.StartedRestore).require_within_rto()
 
 
-@then(
-    "the restored database has lost at most the last {limit:Duration} of data",
-    formerly="the copy has everything that was confirmed until {limit:Duration} before",
-)
+@then("the restored database has lost at most the last {limit:Duration} of data")
 def copy_has_everything(context: BehaveContext, limit: Duration) -> None:
     """The restore lost no table's contents and no write older than this, and the backup schedule ensures that."""
     context.world.things.get(drill.StartedRestore).require_within_rpo(limit)
 
 
-@then(
-    "the restored database has lost no more data than the profile allows",
-    formerly="the copy lacks no more than the agreed loss",
-)
+@then("the restored database has lost no more data than the profile allows")
 def copy_has_what_was_agreed(context: BehaveContext) -> None:
     """The restored database has all confirmed writes, except for the recent period that the profile allows."""
     context.world.things.get(drill.StartedRestore).require_within_rpo()
@@ -144,7 +111,3 @@ def backup_is_recent(context: BehaveContext) -> None:
 def tables_match_profile(context: BehaveContext) -> None:
     """Everything under `tables` exists, no row lacks its parent, and the application has no excess privileges."""
     assert_no_differences(inspect_system(context.world, tables.TableCheck, tables.check_required_tables))
-
-
-# Former names, which a team's own steps may import.
-remaining_copy_is_the_first = remaining_replica_is_synchronous

@@ -39,19 +39,13 @@ def used_store_is_failed_over(context: BehaveContext, store: str, name: str) -> 
     dependencies.fail_over(context.world, name, store)
 
 
-@then(
-    "the {store:Store} accepts writes again within the time that the profile allows",
-    formerly="the {store:Store} accepts new data again in the promised time",
-)
+@then("the {store:Store} accepts writes again within the time that the profile allows")
 def store_accepts_data_in_time(context: BehaveContext, store: str) -> None:
     """The downtime during the provider's failover was no longer than `back_within_s` in the profile."""
     provider.require_writes_resume_in_time(context.world, store)
 
 
-@then(
-    "the {store:Store} is not empty and has no wrong data",
-    formerly="the {store:Store} has no wrong data, and what it has lost is counted",
-)
+@then("the {store:Store} is not empty and has no wrong data")
 def loss_is_counted(context: BehaveContext, store: str) -> None:
     """The store is not empty and has no wrong data. Lost writes are reported, but do not fail the step."""
     provider.require_no_corruption(context.world, store)

@@ -16,10 +16,7 @@ def messages_are_sent(context: BehaveContext, store: str) -> None:
     traffic_guard.start_traffic(context.world, begin_writing(find_any_store(context.world.installation, store)))
 
 
-@given(
-    "a consumer reads the messages from the {store:Store}",
-    formerly="a reader takes the messages from the {store:Store}",
-)
+@given("a consumer reads the messages from the {store:Store}")
 def reader_takes_messages(context: BehaveContext, store: str) -> None:
     """Start a consumer that reads only holdfast's test messages, and reconnects when necessary."""
     readers.start_consuming(context.world, store)
@@ -31,10 +28,7 @@ def messages_are_accepted_again(context: BehaveContext, store: str, limit: Durat
     failover.require_writes_resume(context.world, store, limit)
 
 
-@then(
-    "consumers of the {store:Store} get messages again within {limit:Duration}",
-    formerly="readers of the {store:Store} get messages again within {limit:Duration}",
-)
+@then("consumers of the {store:Store} get messages again within {limit:Duration}")
 def readers_get_messages_again(context: BehaveContext, store: str, limit: Duration) -> None:
     """Consumers never waited longer than the limit for a new message."""
     readers.require_deliveries_resume(context.world, store, limit)

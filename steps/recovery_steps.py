@@ -34,40 +34,31 @@ def customers_are_back_after(context: BehaveContext, are_back: str, limit: Durat
     expect(judged, keeps_the_promise(f"customers served within {limit}", figure_told=True), headline)
 
 
-@then("a new primary {store:Member} is elected", formerly="another {store:Member} leads")
+@then("a new primary {store:Member} is elected")
 def another_member_leads(context: BehaveContext, store: str) -> None:
     """A replica has taken over and has confirmed new data."""
     failover.require_promotion(context.world, None, store)
 
 
-@then(
-    "a new primary {store:Member} is elected within {limit:Duration}",
-    formerly="another {store:Member} leads within {limit:Duration}",
-)
+@then("a new primary {store:Member} is elected within {limit:Duration}")
 def another_member_leads_in_time(context: BehaveContext, store: str, limit: Duration) -> None:
     """A replica has taken over and has confirmed new data, within the limit after the failure."""
     failover.require_promotion(context.world, limit, store)
 
 
-@then(
-    "the {store:Store} accepts writes again within {limit:Duration}",
-    formerly="the {store:Store} accepts new data again within {limit:Duration}",
-)
+@then("the {store:Store} accepts writes again within {limit:Duration}")
 def store_accepts_data_again(context: BehaveContext, store: str, limit: Duration) -> None:
     """Writes succeed again in time after the fault. If a cache lost its replicas, the time starts at their return."""
     failover.require_writes_resume(context.world, store, limit)
 
 
-@then(
-    "the {store:Member} that is cut off stops confirming writes within {limit:Duration}",
-    formerly="the {store:Member} that is cut off stops confirming data within {limit:Duration}",
-)
+@then("the {store:Member} that is cut off stops confirming writes within {limit:Duration}")
 def cut_off_leader_stops(context: BehaveContext, store: str, limit: Duration) -> None:
     """The isolated member confirms no more writes, even to a client that still has a connection to it."""
     isolated_member.require_confirmations_stop(context.world, store, limit)
 
 
-@then("the node is empty within {limit:Duration}", formerly="the machine is empty within {limit:Duration}")
+@then("the node is empty within {limit:Duration}")
 def machine_is_empty(context: BehaveContext, limit: Duration) -> None:
     """Every pod of the system has left the node, so nothing blocks its maintenance."""
     maintenance.assert_node_drained(context.world, limit)
@@ -87,10 +78,7 @@ def there_was_one_at_most(context: BehaveContext, role: str) -> None:
     expect(role_holders, split_brain.show_no_split_brain(), headline)
 
 
-@then(
-    "the {part:Complete} is healthy again within {limit:Duration}",
-    formerly="the {part:Complete} is complete again within {limit:Duration}",
-)
+@then("the {part:Complete} is healthy again within {limit:Duration}")
 def part_is_complete_again(context: BehaveContext, part: str, limit: Duration) -> None:
     """All of the part's pods are there and work, including those that the failure hit."""
     full_recovery.assert_fully_recovered(context.world, part, limit)
@@ -104,10 +92,7 @@ def every_confirmed_sale_is_stored(context: BehaveContext) -> None:
     expect(stored, ledger.keeps_what_was_confirmed(incident), "A confirmed sale is not stored as it was confirmed")
 
 
-@then(
-    "everything that was confirmed to customers is stored exactly once",
-    formerly="everything that was confirmed to them is there exactly once",
-)
+@then("everything that was confirmed to customers is stored exactly once")
 def confirmed_things_are_there(context: BehaveContext) -> None:
     """Every confirmed record is read back through the application, as a customer would read it."""
     read_back.assert_every_write_once(context.world)
@@ -120,26 +105,20 @@ def keepsake_is_still_there(context: BehaveContext, kept: Callable[[World], Comp
     expect(comparison, has_no_differences(), comparison.headline)
 
 
-@then("no pod of the {part:Part} has restarted", formerly="no instance of the {part:Part} has restarted")
+@then("no pod of the {part:Part} has restarted")
 def no_instance_has_restarted(context: BehaveContext, part: str) -> None:
     """No pod that was ready before the fault has been removed, replaced or restarted."""
     pods = served.find_restarted_pods(incident_of(context.world), part)
     expect(pods, served.were_not_restarted(), f"A pod of the {part} did not keep running")
 
 
-@then(
-    "no pod of the website was restarted during the outage",
-    formerly="no instance of the website was restarted meanwhile",
-)
+@then("no pod of the website was restarted during the outage")
 def website_was_not_restarted(context: BehaveContext) -> None:
     """Until customers were served again, every pod of every workload behind the website kept running."""
     dependencies.assert_website_not_restarted(context.world)
 
 
-@then(
-    "no pod of the application was taken out of service",
-    formerly="no instance of the application was taken out of service",
-)
+@then("no pod of the application was taken out of service")
 def no_instance_was_taken_out(context: BehaveContext) -> None:
     """The number of pods that receive requests was never lower than before the failure."""
     removals = served.find_pods_out_of_service(incident_of(context.world))
@@ -156,10 +135,7 @@ def part_is_taken_out(context: BehaveContext, part: str, limit: Duration) -> Non
     hung_pod.assert_all_out_of_service(context.world, part, limit)
 
 
-@then(
-    "every part that stores no data runs on another node",
-    formerly="every part that stores no data runs on another machine",
-)
+@then("every part that stores no data runs on another node")
 def parts_have_moved(context: BehaveContext) -> None:
     """The failed node's stateless pods were rescheduled in time. Pods tied to that node are only listed."""
     nodes.assert_rescheduled(context.world)

@@ -11,7 +11,7 @@ from holdfast.scenario.world import BehaveContext
 from holdfast.stores.redis import durability, external, failover, memory
 
 
-@then("the cache refuses writes within {limit:Duration}", formerly="the cache refuses new data within {limit:Duration}")
+@then("the cache refuses writes within {limit:Duration}")
 def cache_refuses_data(context: BehaveContext, limit: Duration) -> None:
     """While all replicas are frozen, the primary rejects writes and stores none of them."""
     writes = failover.collect_writes_without_replica(context.world, limit)
@@ -24,24 +24,14 @@ def value_is_kept(context: BehaveContext) -> None:
     context.world.things.put(durability.store_test_value(context.world))
 
 
-@then(
-    "no cache server has dropped data because its memory was full",
-    formerly="no cache server has thrown anything away for want of memory",
-)
+@then("no cache server has dropped data because its memory was full")
 def nothing_is_thrown_away(context: BehaveContext) -> None:
     """No server has evicted a key since it started, and each has memory to spare."""
     memory_usage = external.read_cache_memory(context.world.installation)
     expect(memory_usage, memory.evicts_no_keys(), "The cache has too little memory for its data")
 
 
-@then(
-    "the data of the {store:Store} is also on a replica or on a disk",
-    formerly="another server or a disk has a copy of its data",
-)
-def data_is_replicated_or_persisted(context: BehaveContext, store: str = "") -> None:
+@then("the data of the {store:Store} is also on a replica or on a disk")
+def data_is_replicated_or_persisted(context: BehaveContext, store: str) -> None:
     """A cache outside the cluster has a replica that is in sync, or an append-only file."""
     health_checks.require_safe_settings(context.world, store_with_primary(context.world, store))
-
-
-# Former names, which a team's own steps may import.
-data_has_a_second_place = data_is_replicated_or_persisted

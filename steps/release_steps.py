@@ -15,7 +15,7 @@ from holdfast.scenario.injection.victim import hits_of_step_arguments
 from holdfast.scenario.world import BehaveContext, World
 
 
-@when("{release:Release} is deployed", formerly="{release:Release} is released", hits=hits_of_step_arguments)
+@when("{release:Release} is deployed", hits=hits_of_step_arguments)
 def version_is_released(context: BehaveContext, release: Callable[[World], rollout.Release]) -> None:
     """Start the rollout of a new version, which may be a deliberately broken one."""
     context.world.things.put(release(context.world))
@@ -23,7 +23,6 @@ def version_is_released(context: BehaveContext, release: Callable[[World], rollo
 
 @when(
     "maintenance tries to stop two pods of the same service at once",
-    formerly="maintenance tries to stop two instances of each part at once",
     hits=[Hit(means.EVICT, Whom.TWO, replacement.workloads_to_evict)],
 )
 def maintenance_tries(context: BehaveContext) -> None:
@@ -31,38 +30,32 @@ def maintenance_tries(context: BehaveContext) -> None:
     context.world.things.put(replacement.evict_two_pods_of_each(context.world))
 
 
-@then("the deployment is complete within {limit:Duration}", formerly="the release is complete within {limit:Duration}")
+@then("the deployment is complete within {limit:Duration}")
 def release_is_complete(context: BehaveContext, limit: Duration) -> None:
     """Kubernetes reports in time that the rollout has replaced all pods."""
     change.assert_deployment_complete(context.world, limit)
 
 
-@then(
-    "the deployment is reported as stuck within {limit:Duration}",
-    formerly="the release is reported as stuck within {limit:Duration}",
-)
+@then("the deployment is reported as stuck within {limit:Duration}")
 def release_is_stuck(context: BehaveContext, limit: Duration) -> None:
     """Kubernetes reports in time that the rollout is stuck. Until then, enough old pods keep serving."""
     rollout.assert_rollout_stuck(context.world, limit)
 
 
-@then(
-    "the hanging pod receives no more requests after {limit:Duration}",
-    formerly="it receives no more requests after {limit:Duration}",
-)
+@then("the hanging pod receives no more requests after {limit:Duration}")
 def instance_is_out_of_service(context: BehaveContext, limit: Duration) -> None:
     """Within the limit, the hung pod stops receiving requests, and only the other pods get them."""
     hung_pod.assert_out_of_service(context.world, limit)
 
 
-@then("no requests to the other pods fail", formerly="no customer of the other instances was turned away")
+@then("no requests to the other pods fail")
 def others_served(context: BehaveContext) -> None:
     """The pods that did not hang served all of their requests."""
     attempts = hung_pod.evaluate_other_pods(context.world)
     expect(attempts, hung_pod.all_served(), "Requests also failed on the pods that did not hang")
 
 
-@then("the second pod keeps running until the first one is replaced", formerly="it may stop only one of each")
+@then("the second pod keeps running until the first one is replaced")
 def one_instance_at_a_time(context: BehaveContext) -> None:
     """For each workload, the first eviction was allowed, and the second was refused until the pod was replaced."""
     evictions = context.world.things.get(replacement.EvictionResults)

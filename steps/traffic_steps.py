@@ -45,18 +45,13 @@ def data_is_saved(context: BehaveContext, store: str) -> None:
     traffic_guard.start_traffic(context.world, begin_writing(find_any_store(context.world.installation, store)))
 
 
-@given(
-    "a client stays connected to the primary {store:Member}",
-    formerly="a program keeps its connection to the leading {store:Member}",
-)
+@given("a client stays connected to the primary {store:Member}")
 def connection_is_kept(context: BehaveContext, store: str) -> None:
     """Keep writing to the current primary from its own node, even after another member takes over."""
     isolated_member.connect_writer_to_primary(context.world, store)
 
 
-@given(
-    "a client stays connected to one {store:Member}", formerly="a program keeps its connection to one {store:Member}"
-)
+@given("a client stays connected to one {store:Member}")
 def connection_to_one_is_kept(context: BehaveContext, store: str) -> None:
     """For a store without a primary: keep writing directly to the member that the fault will hit."""
     isolated_member.connect_writer_to_member(context.world, store)
@@ -68,13 +63,13 @@ def nobody_waited(context: BehaveContext, limit: Duration) -> None:
     silence.assert_responses_within(context.world, limit)
 
 
-@then("no requests fail", formerly="no customer was turned away")
+@then("no requests fail")
 def no_customer_was_turned_away(context: BehaveContext) -> None:
     """Every request since the first fault or change got the expected response."""
     failed_requests.assert_no_failures(context.world)
 
 
-@then("at most {share:Percent} of requests fail", formerly="at most {share:Percent} of customers were turned away")
+@then("at most {share:Percent} of requests fail")
 def few_customers_were_turned_away(context: BehaveContext, share: Decimal) -> None:
     """At most this share of the requests since the first fault or change has failed."""
     failed_requests.assert_error_rate(context.world, share)
@@ -87,10 +82,7 @@ def customers_were_served_within(context: BehaveContext, share: Decimal, whose: 
     expect(served.collect_statistics(context.world), served.were_served_within(float(share), limit, whose), reason)
 
 
-@then(
-    "customers waited between {least:Duration} and {most:Duration} longer during the failure",
-    formerly="customers waited between {least:Duration} and {most:Duration} longer meanwhile",
-)
+@then("customers waited between {least:Duration} and {most:Duration} longer during the failure")
 def customers_waited_longer(context: BehaveContext, least: Duration, most: Duration) -> None:
     """During the fault, the median response time rose by an amount between these two limits."""
     response_times = served.measure_median_latencies(incident_of(context.world))
@@ -101,14 +93,8 @@ def customers_waited_longer(context: BehaveContext, least: Duration, most: Durat
     )
 
 
-@then(
-    "the {site:Site} is never down for longer than {gap:Duration}",
-    formerly=(
-        "the {site:Site} was never away for longer than {gap:Duration}",
-        "the shop was never away for longer than {gap:Duration}",
-    ),
-)
-def site_was_never_away_for_longer(context: BehaveContext, gap: Duration, site: str = "shop") -> None:
+@then("the {site:Site} is never down for longer than {gap:Duration}")
+def site_was_never_away_for_longer(context: BehaveContext, gap: Duration, site: str) -> None:
     """No period in which all requests failed was longer than this."""
     failed_requests.assert_no_long_outage(context.world, site, gap)
 

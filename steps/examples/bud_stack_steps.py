@@ -54,7 +54,7 @@ def person_acts(context: Context, does: PlatformAction) -> None:
     does(platform_of(context.world))
 
 
-@then("the same request is accepted {proviso:Proviso}", formerly="it is accepted {proviso:Proviso}")
+@then("the same request is accepted {proviso:Proviso}")
 def it_is_accepted(context: Context, proviso: str) -> None:
     """The rejected request succeeds once it is corrected, so a platform that rejects everything cannot pass."""
     checks.assert_accepted(context.world, proviso)
@@ -62,16 +62,13 @@ def it_is_accepted(context: Context, proviso: str) -> None:
 
 @then("the old key is refused everywhere within {limit:Duration} because {reason:Reason}")
 @then("a question to the model is refused everywhere within {limit:Duration} because {reason:Reason}")
-@then(
-    "the old session is refused everywhere within {limit:Duration} because {reason:Reason}",
-    formerly="it is refused everywhere within {limit:Duration} because {reason:Reason}",
-)
+@then("the old session is refused everywhere within {limit:Duration} because {reason:Reason}")
 def it_is_refused_soon(context: Context, limit: Duration, reason: str) -> None:
     """Every pod soon rejects the key, session or request that was valid until a moment ago."""
     checks.assert_rejected_soon(context.world, limit, context.world.installation.reason(reason))
 
 
-@then("every attempt gets the same answer", formerly="everybody gets the same answer")
+@then("every attempt gets the same answer")
 def everybody_gets_the_same(context: Context) -> None:
     """All responses have the same status, error code and message, so they do not reveal what was wrong."""
     responses = context.world.things.latest(HttpResponses)
@@ -80,7 +77,7 @@ def everybody_gets_the_same(context: Context) -> None:
     )
 
 
-@then("exactly one of these requests succeeds", formerly="exactly one of them succeeds")
+@then("exactly one of these requests succeeds")
 def exactly_one_succeeds(context: Context) -> None:
     """One of the concurrent requests succeeds, and all others get an error that gives the reason."""
     expect(
@@ -109,10 +106,7 @@ def only_customer_gets_mail(context: Context) -> None:
     )
 
 
-@then(
-    "access token and session expire at the times that the profile lists, plus or minus {slack:Duration}",
-    formerly="access and session end at the agreed times, give or take {slack:Duration}",
-)
+@then("access token and session expire at the times that the profile lists, plus or minus {slack:Duration}")
 def sessions_end_in_time(context: Context, slack: Duration) -> None:
     """Login tokens work until `slack` before expiry and fail `slack` after it. "Remember me" sessions stay valid."""
     problems = sessions.check_lifetimes(
@@ -125,10 +119,7 @@ def sessions_end_in_time(context: Context, slack: Duration) -> None:
     )
 
 
-@then(
-    "the last attempt is refused, and the answer gives the waiting time",
-    formerly="the last attempt is refused, with a time to come back",
-)
+@then("the last attempt is refused, and the answer gives the waiting time")
 def last_attempt_is_refused(context: Context) -> None:
     """The rate limiter allows the agreed number of attempts, then rejects the next and says when to retry."""
     expect(
@@ -145,9 +136,7 @@ def no_secret_is_kept(context: Context) -> None:
     expect(search_result, secrecy.has_no_leaks(), "A secret is exposed in messages, stored data or responses")
 
 
-@then(
-    "every valid question is answered by the right model", formerly="every good question is answered by the right model"
-)
+@then("every valid question is answered by the right model")
 def questions_are_answered(context: Context) -> None:
     """Each valid inference request was served by the AI model it addressed. Unused models get a test request first."""
     questions = inference_requests.collect_valid_inferences(platform_of(context.world))
@@ -164,7 +153,7 @@ def usage_is_complete(context: Context, limit: Duration) -> None:
     usage.assert_recorded(context.world, limit)
 
 
-@then("the usage totals are the sums of the single records", formerly="the totals are the sums of the single records")
+@then("the usage totals are the sums of the single records")
 def totals_are_right(context: Context) -> None:
     """The totals for request count, success rate and length match the individual usage records."""
     problems = usage.check_totals(platform_of(context.world))
@@ -175,13 +164,7 @@ def totals_are_right(context: Context) -> None:
     )
 
 
-@then(
-    "the model for more users has more pods, and answers at least {share:Percent} more questions",
-    formerly=[
-        "the model for more users has more instances, and answers at least {share:Percent} more questions",
-        "the one for more users has more instances, and answers at least {share:Percent} more questions",
-    ],
-)
+@then("the model for more users has more pods, and answers at least {share:Percent} more questions")
 def more_users_get_more(context: Context, share: Decimal) -> None:
     """Load each model to its capacity in turn. The larger deployment must have this much more throughput."""
     expect(
@@ -191,23 +174,14 @@ def more_users_get_more(context: Context, share: Decimal) -> None:
     )
 
 
-@then(
-    "ended sessions, revoked keys and unknown keys were never accepted",
-    formerly="ended sessions, revoked keys and unknown keys have opened nothing",
-)
+@then("ended sessions, revoked keys and unknown keys were never accepted")
 def invalid_credentials_stay_rejected(context: Context) -> None:
     """The invalid credentials were tried every second since the fault began, and never accepted."""
     attempts = customers.invalid_credential_attempts(context.world.traffic, context.world.incident.fault_started_at)
     expect(attempts, customers.were_all_rejected(), "An ended session or an invalid key was accepted")
 
 
-@then(
-    "every customer who was not served was told within {limit:Duration} that the database is down",
-    formerly=[
-        "every customer who was not served was told within {limit:Duration} that the database is away",
-        "whoever was not served was told within {limit:Duration} that the database is away",
-    ],
-)
+@then("every customer who was not served was told within {limit:Duration} that the database is down")
 def unserved_were_told(context: Context, limit: Duration) -> None:
     """Each failed request got a timely error saying that the database is down, or that the outcome is unknown."""
     require_capabilities(context.world.installation.profile, "refusal_codes")
@@ -237,10 +211,7 @@ def operator_checks_health(context: Context) -> None:
     context.world.things.put(health.check_health(context.world))
 
 
-@then(
-    "the health check shows within {limit:Duration} that every part works",
-    formerly="it shows within {limit:Duration} that every part works",
-)
+@then("the health check shows within {limit:Duration} that every part works")
 def health_is_good(context: Context, limit: Duration) -> None:
     """The health check reports every component as healthy, after running a real operation on each."""
     report = context.world.things.get(health.HealthReport)
@@ -249,10 +220,7 @@ def health_is_good(context: Context, limit: Duration) -> None:
     )
 
 
-@then(
-    "the health check names the {one:Part} and the {other:Part}, and nothing else",
-    formerly="it names the {one:Part} and the {other:Part}, and nothing else",
-)
+@then("the health check names the {one:Part} and the {other:Part}, and nothing else")
 def health_names_both(context: Context, one: str, other: str) -> None:
     """The health check reports exactly these two components as failing, whatever their own status pages say."""
     report = context.world.things.get(health.HealthReport)
@@ -284,10 +252,7 @@ def another_customer_has_model(context: Context) -> None:
     orders.deploy_for_other_customer(platform_of(context.world))
 
 
-@given(
-    "there are a small, cheap cluster and a large, expensive cluster",
-    formerly="there are a small, cheap cluster and a large, dear one",
-)
+@given("there are a small, cheap cluster and a large, expensive cluster")
 def there_are_two_clusters(context: Context) -> None:
     """Register two empty, available clusters of different size and price."""
     suggestions.add_two_clusters(platform_of(context.world))
@@ -299,7 +264,7 @@ def services_are_at_rest(context: Context) -> None:
     disruptions.prepare_fault(context.world)
 
 
-@when("the workflow reaches {reached:Milestone}", formerly="the work has come as far as {reached:Milestone}")
+@when("the workflow reaches {reached:Milestone}")
 def work_has_come_far(context: Context, reached: Callable[[WorkflowState], bool]) -> None:
     """Poll the workflow's progress until it reaches this milestone."""
     progress.await_milestone(context.world, reached)
@@ -311,17 +276,14 @@ def application_gets_messages(context: Context, deliver: PlatformAction) -> None
     deliver(platform_of(context.world))
 
 
-@when(
-    "the operator asks which clusters are suitable for {wish:Wish}",
-    formerly="the operator asks which clusters are fit for {wish:Wish}",
-)
+@when("the operator asks which clusters are suitable for {wish:Wish}")
 def operator_asks_for_clusters(context: Context, wish: suggestions.Requirements) -> None:
     """Request the cluster recommendations that an operator sees before choosing a cluster."""
     context.world.things.put(suggestions.request_suggestions(platform_of(context.world), wish))
 
 
 @then("every workflow is completed within {limit:Duration}")
-@then("the workflow is completed within {limit:Duration}", formerly="the work is completed within {limit:Duration}")
+@then("the workflow is completed within {limit:Duration}")
 def work_is_completed(context: Context, limit: Duration) -> None:
     """The platform reports the workflow as completed in time, counted from when it was submitted."""
     progress.assert_completed(context.world, limit)
@@ -333,13 +295,7 @@ def operator_is_told(context: Context, limit: Duration, cause: progress.Expected
     progress.assert_failed(context.world, limit, cause)
 
 
-@then(
-    "the steps of the workflow were reported in order, and the progress never went back",
-    formerly=[
-        "the steps of the work were reported in order, and the progress never went back",
-        "its steps were reported in order, and nothing went back",
-    ],
-)
+@then("the steps of the workflow were reported in order, and the progress never went back")
 def steps_were_in_order(context: Context) -> None:
     """At every poll, the workflow's progress only moved forward and its remaining time never grew."""
     progress.assert_each_workflow(
@@ -348,7 +304,7 @@ def steps_were_in_order(context: Context) -> None:
 
 
 @then("the cluster was not listed before the last step")
-@then("the model was not offered to customers before the last step", formerly="it was not offered before its last step")
+@then("the model was not offered to customers before the last step")
 def it_was_not_offered_early(context: Context) -> None:
     """Until the workflow's last step, the cluster was not listed and the gateway had no route to the model."""
     progress.assert_each_workflow(
@@ -362,10 +318,7 @@ def it_was_not_offered_early(context: Context) -> None:
 @then("the cloud model is listed exactly once, with the settings that were entered")
 @then("the cluster is listed exactly once, with its real size")
 @then("the new cluster or model exists exactly once, with the settings that were entered")
-@then(
-    "the model runs exactly once, with the settings that were entered",
-    formerly="it is really there, once and as it was entered",
-)
+@then("the model runs exactly once, with the settings that were entered")
 def created_resource_exists_once(context: Context) -> None:
     """The platform's lists and databases have the new model or cluster once. A model runs only where requested."""
     problems = verification.verify_results(platform_of(context.world))
@@ -378,17 +331,14 @@ def created_resource_exists_once(context: Context) -> None:
 
 @then("nothing of the failed model is left after {limit:Duration}")
 @then("nothing of the new cluster is left after {limit:Duration}")
-@then(
-    "nothing of the cancelled workflow is left after {limit:Duration}",
-    formerly="nothing of the cancelled work is left after {limit:Duration}",
-)
-@then("nothing of the model is left after {limit:Duration}", formerly="nothing of it is left after {limit:Duration}")
+@then("nothing of the cancelled workflow is left after {limit:Duration}")
+@then("nothing of the model is left after {limit:Duration}")
 def nothing_of_it_is_left(context: Context, limit: Duration) -> None:
     """No row, Kubernetes object, route or name remains. Time counts from the submission or the cancellation."""
     verification.assert_nothing_left(context.world, limit)
 
 
-@then("the workflow was started exactly once", formerly="the work was started exactly once")
+@then("the workflow was started exactly once")
 def work_was_started_once(context: Context) -> None:
     """The cluster service has exactly one workflow for the request, and has run each of its steps once."""
     verification.assert_started_once(context.world)
@@ -411,19 +361,13 @@ def right_clusters_are_suggested(context: Context, limit: Duration) -> None:
     )
 
 
-@then(
-    "the workflow continues within {limit:Duration}, and no finished step is repeated",
-    formerly="the work goes on within {limit:Duration}, and no finished step is repeated",
-)
+@then("the workflow continues within {limit:Duration}, and no finished step is repeated")
 def work_goes_on(context: Context, limit: Duration) -> None:
     """The log of the pod that took over shows that it resumed, and repeated no finished step of any workflow."""
     disruptions.assert_resumed(context.world, limit)
 
 
-@then(
-    "the form is still at the same step, or shows why it has failed",
-    formerly="the form is where it was, or has failed with the reason",
-)
+@then("the form is still at the same step, or shows why it has failed")
 def form_is_not_lost(context: Context) -> None:
     """After a fault, the deployment wizard still waits for input, or has failed saying that a service is down."""
     problems = disruptions.check_form_state(platform_of(context.world))
@@ -435,28 +379,19 @@ def form_is_not_lost(context: Context) -> None:
     )
 
 
-@then(
-    "the operator can continue within {limit:Duration} after the failure has ended",
-    formerly="the operator can go on within {limit:Duration} after the failure has ended",
-)
+@then("the operator can continue within {limit:Duration} after the failure has ended")
 def operator_can_go_on(context: Context, limit: Duration) -> None:
     """After the fault, the operator's request is accepted in time and its workflow completes."""
     disruptions.assert_retry_succeeds(context.world, limit)
 
 
-@then(
-    "every step of the workflow is reported within {limit:Duration} after the failure has ended",
-    formerly="every step is reported within {limit:Duration} after the failure has ended",
-)
+@then("every step of the workflow is reported within {limit:Duration} after the failure has ended")
 def every_step_is_reported(context: Context, limit: Duration) -> None:
     """The application has received the start and end of each workflow step, and shows the workflow as completed."""
     messages.assert_all_arrived(context.world, limit)
 
 
-@then(
-    "both messages are moved to the dead-letter queue within {limit:Duration}",
-    formerly=["both messages are set aside within {limit:Duration}", "both are set aside within {limit:Duration}"],
-)
+@then("both messages are moved to the dead-letter queue within {limit:Duration}")
 def messages_are_set_aside(context: Context, limit: Duration) -> None:
     """The unreadable messages are in the dead-letter topic."""
     messages.assert_dead_lettered(context.world, limit)
@@ -468,7 +403,7 @@ def platform_shows(context: Context, complaints: Callable[[Platform], list[str]]
     disruptions.assert_state_shown(context.world, complaints, limit)
 
 
-@then("no model can be deployed to the cluster", formerly="no model can be deployed to it")
+@then("no model can be deployed to the cluster")
 def no_model_can_be_deployed(context: Context) -> None:
     """An operator who chooses the cluster is told that it is not available."""
     system = platform_of(context.world)
@@ -485,7 +420,7 @@ def model_answers_again(context: Context, limit: Duration) -> None:
     disruptions.assert_model_recovers(context.world, limit)
 
 
-@then("the whole scenario took at most {limit:Duration}", formerly="all of this took at most {limit:Duration}")
+@then("the whole scenario took at most {limit:Duration}")
 def all_took_at_most(context: Context, limit: Duration) -> None:
     """The time since the start of the scenario is within the limit."""
     elapsed = time.monotonic() - platform_of(context.world).scenario_started_at
@@ -494,9 +429,3 @@ def all_took_at_most(context: Context, limit: Duration) -> None:
         less_than_or_equal_to(float(limit)),
         f"Getting the first answer from a new model took longer than {limit}",
     )
-
-
-# Former names, which a team's own steps may import.
-closed_stays_closed = invalid_credentials_stay_rejected
-it_is_really_there = created_resource_exists_once
-everybody_agrees = components_list_same_models

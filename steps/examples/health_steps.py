@@ -12,7 +12,7 @@ from holdfast.checks.web import logs, request_ids
 from holdfast.plugin.checks import HttpResponses
 
 
-@then("the metrics count every request exactly once", formerly="all of this is counted exactly once")
+@then("the metrics count every request exactly once")
 def everything_is_counted_once(context: Context) -> None:
     """The counters, summed over all pods, have risen by exactly the number of requests served."""
     from holdfast_examples.common.binding import counter_checks
@@ -21,7 +21,7 @@ def everything_is_counted_once(context: Context) -> None:
     expect(readings, counter_checks.match_the_traffic(), "The metrics do not match the requests that were served")
 
 
-@then("no counter in the metrics ever goes down", formerly="no count ever goes down")
+@then("no counter in the metrics ever goes down")
 def no_counter_decreases(context: Context) -> None:
     """No pod's counter decreased from one reading to the next."""
     from holdfast_examples.common.binding import counter_checks
@@ -30,10 +30,7 @@ def no_counter_decreases(context: Context) -> None:
     expect(readings, counter_checks.never_decrease(), "A counter in the metrics of a pod has decreased")
 
 
-@then(
-    "the CPU and memory metrics of every pod are at most {age:Duration} old",
-    formerly="it is known how busy every instance was in the last {age:Duration}",
-)
+@then("the CPU and memory metrics of every pod are at most {age:Duration} old")
 def resource_usage_is_reported(context: Context, age: Duration) -> None:
     """Every running pod has recent CPU and memory metrics. A new pod is given a short time to get them."""
     autoscaler.assert_fresh_metrics(context.world, age)
@@ -50,7 +47,7 @@ def requests_can_be_followed(context: Context) -> None:
     context.world.eventually(read_logs, log_checks.can_be_followed(expected), logs.LOG_DELAY_S, reason)
 
 
-@then("every log line says what happened, when and where", formerly="every line in the logs says when, where and what")
+@then("every log line says what happened, when and where")
 def lines_have_agreed_fields(context: Context) -> None:
     """Every log line of the system's own services is machine-readable and has the agreed fields."""
     from holdfast_examples.common.binding import log_checks
@@ -73,21 +70,21 @@ def nobody_is_named(context: Context) -> None:
     )
 
 
-@then("every answer has the ID of its request", formerly="every answer has the number of its request")
+@then("every answer has the ID of its request")
 def answers_have_their_numbers(context: Context) -> None:
     """Every response carries the ID of its request, so that a customer can quote it to support."""
     responses = context.world.things.latest(HttpResponses)
     expect(responses, request_ids.echo_request_ids(), "A response does not carry the ID of its request")
 
 
-@then("every answer has a new request ID", formerly="every answer has a new number")
+@then("every answer has a new request ID")
 def answers_have_new_numbers(context: Context) -> None:
     """Every response carries a newly generated request ID, because the client's ID was invalid."""
     responses = context.world.things.latest(HttpResponses)
     expect(responses, request_ids.have_new_request_ids(), "An invalid request ID was not replaced")
 
 
-@then("no log contains the invalid request ID", formerly="the old number is in no log")
+@then("no log contains the invalid request ID")
 def old_number_is_in_no_log(context: Context) -> None:
     """The logs have the request under its new ID, and never mention the invalid one."""
     request_ids.assert_rejected_ids_not_logged(context.world)
@@ -97,7 +94,3 @@ def old_number_is_in_no_log(context: Context) -> None:
 def requests_are_logged(context: Context, part: str) -> None:
     """This part has logged each request under the ID that its response carried."""
     request_ids.assert_ids_logged(context.world, part)
-
-
-# Former names, which a team's own steps may import.
-use_is_known = resource_usage_is_reported

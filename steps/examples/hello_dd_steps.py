@@ -42,10 +42,7 @@ def customers_open_page(context: Context, number: int, known: bool, at_once: int
     context.world.things.put(pages.open_page(context.world, number, at_once, known=known))
 
 
-@when(
-    "{number:Count} customers open the page of the product at each pod of the {part:Part}",
-    formerly="{number:Count} customers open the page of the product at each instance of the {part:Part}",
-)
+@when("{number:Count} customers open the page of the product at each pod of the {part:Part}")
 def customers_open_page_everywhere(context: Context, number: int, part: str) -> None:
     """Request the product page this many times from each pod, one request after another."""
     context.world.things.put(pages.open_on_every_pod(context.world, part, number))
@@ -79,13 +76,7 @@ def stock_and_price_are_shown(context: Context) -> None:
     )
 
 
-@then(
-    "the right {part:Shown} is shown, and the other value is marked as missing",
-    formerly=[
-        "the right {part:Shown} is shown, and the other figure is marked as missing",
-        "the right {part:Shown} is shown, and the rest is said to be missing",
-    ],
-)
+@then("the right {part:Shown} is shown, and the other value is marked as missing")
 def only_one_part_is_shown(context: Context, part: str) -> None:
     """Every page shows this value (stock or price) correctly, and marks the other as missing."""
     expect(
@@ -144,10 +135,7 @@ def stock_is_as_before_again(context: Context, limit: Duration) -> None:
     sales.require_stock_restored(context.world, orders.pieces_left, context.world.things.get(Product).left, limit)
 
 
-@then(
-    "the order is refused, and the customer is told how many pieces are left",
-    formerly="it is refused, and the customer is told how many pieces are left",
-)
+@then("the order is refused, and the customer is told how many pieces are left")
 def it_is_refused_with_what_is_left(context: Context) -> None:
     """The order is rejected, and the error states the stock that the product had at the start of the scenario."""
     placed_orders = context.world.things.get(orders.Orders)
@@ -155,10 +143,7 @@ def it_is_refused_with_what_is_left(context: Context) -> None:
     expect(placed_orders, matcher, "An order for more than is in stock was not rejected with the expected error")
 
 
-@then(
-    "the request ID is in the logs of the gateway and of both services",
-    formerly="support finds that number in the logs of the gateway and of both services",
-)
+@then("the request ID is in the logs of the gateway and of both services")
 def number_is_in_the_logs(context: Context) -> None:
     """The request ID appears in the logs of all three services, whatever their log format."""
     request_numbers.require_ids_logged(context.world)
@@ -180,10 +165,7 @@ def customer_gets_same_receipt(context: Context) -> None:
     )
 
 
-@then(
-    "the order is refused because only {pieces:Pieces} are left",
-    formerly="it is refused because only {pieces:Pieces} are left",
-)
+@then("the order is refused because only {pieces:Pieces} are left")
 def it_is_refused_because_few_are_left(context: Context, pieces: int) -> None:
     """The order is rejected, and the error states how many pieces are in stock."""
     matcher = is_rejected_because(reasons.insufficient_stock(pieces))
@@ -219,10 +201,7 @@ def manager_orders_mistaken_report(context: Context, mistake: tuple[int, str]) -
     context.world.things.put(reports.request_report(context.world, *mistake))
 
 
-@then(
-    "the report is finished with the right numbers within {limit:Duration}",
-    formerly="the report is finished with the right figures within {limit:Duration}",
-)
+@then("the report is finished with the right numbers within {limit:Duration}")
 def report_is_finished(context: Context, limit: Duration) -> None:
     """The report matches the stored data of the scenario's product, has no duplicate lines, and adds up."""
     reports.require_completed(context.world, limit)
@@ -234,10 +213,7 @@ def report_has_failed(context: Context, limit: Duration, service: str) -> None:
     reports.require_failed(context.world, limit, service)
 
 
-@when(
-    "a caller {staff:Staff} the right token simulates a failure of the stock service",
-    formerly="somebody {staff:Staff} the right token simulates a failure of the stock service",
-)
+@when("a caller {staff:Staff} the right token simulates a failure of the stock service")
 def caller_simulates_failure(context: Context, staff: bool) -> None:
     """Call the endpoint that simulates a failure, with or without the token that only staff have."""
     context.world.things.put(health.simulate(context.world, staff=staff))
@@ -249,16 +225,13 @@ def operator_opens_health_check(context: Context) -> None:
     context.world.things.put(health.request_health(context.world))
 
 
-@then("the health check says that every service works", formerly="it says that every service works")
+@then("the health check says that every service works")
 def every_service_works(context: Context) -> None:
     """The health check lists every service behind the gateway as healthy."""
     expect(context.world.things.get(health.HealthCheck), health.reports_unhealthy([]), "Not every service is healthy")
 
 
-@then(
-    "the health check says that only the {service:Part} does not work",
-    formerly="it says that only the {service:Part} does not work",
-)
+@then("the health check says that only the {service:Part} does not work")
 def only_one_service_is_broken(context: Context, service: str) -> None:
     """The health check lists this service, and no other, as unhealthy."""
     matcher = health.reports_unhealthy([service])
@@ -269,20 +242,9 @@ def only_one_service_is_broken(context: Context, service: str) -> None:
     )
 
 
-@when(
-    "customers open pages and place orders, some valid and some invalid",
-    formerly=[
-        "customers open known and unknown products, and send good, faulty and too large orders",
-        "customers look at goods, mistype, and buy what is there and what is not",
-    ],
-)
+@when("customers open pages and place orders, some valid and some invalid")
 def customers_send_mixed_requests(context: Context) -> None:
     """Send valid and invalid page requests and orders until the product sells out, reading the gateway's metrics."""
     counter_readings, expected_logs = mixed_traffic.send_mixed_requests(context.world)
     context.world.things.put(counter_readings)
     context.world.things.put(expected_logs)
-
-
-# Former names, which a team's own steps may import.
-customer_brings_number = customer_sends_invalid_request_id
-customers_live_a_day = customers_send_mixed_requests

@@ -16,10 +16,7 @@ def person_signs_in(context: Context, person: str) -> None:
     context.world.things.put(people.sign_in(context.world, person))
 
 
-@when(
-    "the {person:Person} signs in at each pod, one after the other",
-    formerly="the {person:Person} signs in at each instance, one after the other",
-)
+@when("the {person:Person} signs in at each pod, one after the other")
 def person_signs_in_everywhere(context: Context, person: str) -> None:
     """Sign in once at each pod of the application, then use each of those sessions at every pod."""
     user = people.user_with_role(context.world, person)
@@ -32,7 +29,7 @@ def person_is_recognised(context: Context, person: str, limit: Duration) -> None
     web_session.assert_recognised(context.world, person, limit)
 
 
-@then("each of these sign-ins is valid at every pod", formerly="each of these sign-ins is valid at every instance")
+@then("each of these sign-ins is valid at every pod")
 def sign_ins_are_valid_everywhere(context: Context) -> None:
     """Every pod accepts each session, whichever pod created it."""
     sign_ins = context.world.things.get(authentication.SignInsEverywhere)
@@ -46,36 +43,27 @@ def two_busy_shops(context: Context, one: str, other: str) -> None:
     context.world.things.put(isolation.open_populated_shop(shop_of(context.world), other), other)
 
 
-@when(
-    "each shop opens all its lists and searches for goods",
-    formerly="each shop looks through all its lists and searches",
-)
+@when("each shop opens all its lists and searches for goods")
 def each_shop_looks(context: Context) -> None:
     """Open every list and run the same searches as the owner of each shop."""
     stores = context.world.things.named(TenantShop)
     context.world.things.put(isolation.fetch_all_listings(shop_of(context.world), stores))
 
 
-@then("each shop sees only its own data", formerly="each shop sees only what is its own")
+@then("each shop sees only its own data")
 def each_sees_its_own(context: Context) -> None:
     """No response contains another shop's data, and each list or search shows all of the shop's own."""
     side_by_side.assert_tenants_isolated(context.world)
 
 
-@then(
-    "the database protects the data of each shop from all other shops",
-    formerly="everything that belongs to a shop is protected from the others",
-)
+@then("the database protects the data of each shop from all other shops")
 def every_table_is_protected(context: Context) -> None:
     """Row-level security separates the shops in the database, even if the application forgets to filter."""
     rules = context.world.things.find(isolation.RowSecurity) or isolation.look_up_access_rules(context.world)
     expect(rules, isolation.protect_every_table(), "The database does not enforce the separation of the shops' data")
 
 
-@when(
-    "both shops search, view goods, park baskets and sell at the same time",
-    formerly="both shops search, look, park baskets and sell at the same time",
-)
+@when("both shops search, view goods, park baskets and sell at the same time")
 def both_work_side_by_side(context: Context) -> None:
     """Send the same requests repeatedly and concurrently as both shops."""
     stores = context.world.things.named(TenantShop)
@@ -107,22 +95,20 @@ def shop_adds_own_ring(context: Context, company: str) -> None:
     context.world.things.put(goods.add_valid_item(context.world.things.get(TenantShop, company)))
 
 
-@given("the staff of both shops are at work", formerly="the people of both shops are at work")
+@given("the staff of both shops are at work")
 def both_are_at_work(context: Context) -> None:
     """Send requests as both shops to every pod, so that each pod has served them recently."""
     suspension.warm_up_every_pod(shop_of(context.world), context.world.things.named(TenantShop))
 
 
-@when('the staff of "{company:Company}" try to keep working', formerly='the people of "{company:Company}" try to go on')
+@when('the staff of "{company:Company}" try to keep working')
 def people_try_to_go_on(context: Context, company: str) -> None:
     """Try every action of this shop's users at every pod, with their existing sessions."""
     store = context.world.things.get(TenantShop, company)
     context.world.things.put(suspension.try_every_endpoint(shop_of(context.world), store))
 
 
-@then(
-    'the staff of "{company:Company}" can work as usual', formerly='the people of "{company:Company}" can go on working'
-)
+@then('the staff of "{company:Company}" can work as usual')
 def people_can_go_on(context: Context, company: str) -> None:
     """This shop's users can still browse and sell at every pod, with their existing sessions."""
     calls = suspension.browse_and_sell_everywhere(shop_of(context.world), context.world.things.get(TenantShop, company))

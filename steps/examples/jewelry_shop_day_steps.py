@@ -85,7 +85,7 @@ def shop_is_open_within(context: Context, limit: Duration) -> None:
     expect(response, has_status_within(201, limit), f"The new shop was not created within {limit}")
 
 
-@then("the owner sees exactly one branch and one till", formerly="its owner sees exactly one branch and one till")
+@then("the owner sees exactly one branch and one till")
 def owner_sees_branch_and_till(context: Context) -> None:
     """After signing in, the new shop's owner sees exactly one branch and one till."""
     comparison = opening.compare_owner_lists(
@@ -94,10 +94,7 @@ def owner_sees_branch_and_till(context: Context) -> None:
     expect(comparison, is_identical(), "The owner of a new shop does not see its branch and till")
 
 
-@then(
-    "the salesperson finds the ring within {limit:Duration}",
-    formerly="the salesperson finds it within {limit:Duration}",
-)
+@then("the salesperson finds the ring within {limit:Duration}")
 def salesperson_finds_it(context: Context, limit: Duration) -> None:
     """A colleague sees the same values in the stock list, on the ring's own page and in the search of the till."""
     search_result = goods.search_as_salesperson(context.world.things.get(goods.ItemCreation))
@@ -121,7 +118,7 @@ def sale_gets_number(context: Context) -> None:
     expect(number, is_identical(), "The sale did not get a valid, unique number")
 
 
-@then("the whole journey succeeds within {limit:Duration}", formerly="all of this succeeds within {limit:Duration}")
+@then("the whole journey succeeds within {limit:Duration}")
 def all_of_this_succeeds(context: Context, limit: Duration) -> None:
     """Every request from creating the shop to its first sale succeeded in time, and the sale reduced the stock."""
     day = context.world.things.get(selling.FirstSaleResult)
@@ -143,10 +140,7 @@ def every_till_sells(context: Context) -> None:
     )
 
 
-@when(
-    '"{company:Company}" has a busy day with sales, refused sales and stock corrections',
-    formerly='"{company:Company}" goes through a day of sales, a rush, refused sales and corrections of the stock',
-)
+@when('"{company:Company}" has a busy day with sales, refused sales and stock corrections')
 def shop_goes_through_day(context: Context, company: str) -> None:
     """Simulate a working day with every kind of transaction that affects the shop's accounts."""
     store, tills = context.world.things.get(TenantShop, company), context.world.things.get(concurrent_sales.Tills)

@@ -22,10 +22,7 @@ def salesperson_works(context: Context) -> None:
     context.world.things.put(counters.read_counters_under_traffic(context.world))
 
 
-@when(
-    "the staff sign in, mistype their passwords, sell, and start background jobs",
-    formerly="people sign in, mistype their passwords, sell, and order background work",
-)
+@when("the staff sign in, mistype their passwords, sell, and start background jobs")
 def users_send_requests_with_secrets(context: Context) -> None:
     """Exercise every action that involves a password or key, each with its own request ID."""
     context.world.things.put(logged_requests.send_requests_with_secrets(context.world))
@@ -49,7 +46,7 @@ def salesperson_parks_basket(context: Context) -> None:
     context.world.things.put(baskets.park(context.world))
 
 
-@then("the basket is stored on the primary cache server", formerly="the basket is found on the leading cache server")
+@then("the basket is stored on the primary cache server")
 def basket_is_on_leader(context: Context) -> None:
     """The cache's address points to the primary, and the primary has the basket."""
     location = baskets.find_on_primary(context.world.installation, baskets.parked_basket(context.world))
@@ -62,10 +59,7 @@ def basket_is_on_every_server(context: Context) -> None:
     context.world.things.put(baskets.park_and_await_replication(context.world))
 
 
-@then(
-    "the sale is on both replicas within {limit:Duration}",
-    formerly="the sale is on both copies within {limit:Duration}",
-)
+@then("the sale is on both replicas within {limit:Duration}")
 def sale_is_on_both_copies(context: Context, limit: Duration) -> None:
     """The confirmed sale can be read from both database replicas in time."""
     sale, jewelry = context.world.things.get(selling.SaleAttempt), context.world.installation
@@ -73,10 +67,7 @@ def sale_is_on_both_copies(context: Context, limit: Duration) -> None:
     context.world.eventually(lambda _: selling.find_sale_on_replicas(jewelry, sale), matcher, limit, reason)
 
 
-@then(
-    "every part of the shop uses the new primary within {limit:Duration}",
-    formerly="every part of the shop uses the new leader within {limit:Duration}",
-)
+@then("every part of the shop uses the new primary within {limit:Duration}")
 def every_part_uses_new_leader(context: Context, limit: Duration) -> None:
     """Every pod from before the fault has written to the new primary in time, without a restart."""
     reconnections = reconnection.measure_reconnections(context.world, reconnection.failover_of(context.world))
@@ -87,10 +78,7 @@ def every_part_uses_new_leader(context: Context, limit: Duration) -> None:
     )
 
 
-@then(
-    "every pod reports within {limit:Duration} that the database is unavailable",
-    formerly="every instance reports within {limit:Duration} that the database is missing",
-)
+@then("every pod reports within {limit:Duration} that the database is unavailable")
 def instances_report_missing_database(context: Context, limit: Duration) -> None:
     """Every pod reports that it is not ready because of the database, while its liveness check keeps passing."""
     health_reports = outage_health.collect_health_responses(context.world)
@@ -98,10 +86,7 @@ def instances_report_missing_database(context: Context, limit: Duration) -> None
     expect(health_reports, matcher, "The application did not report correctly that its database was down")
 
 
-@given(
-    "every pod of the application is busy with long requests",
-    formerly="every instance of the application is busy with requests that take long",
-)
+@given("every pod of the application is busy with long requests")
 def instances_are_busy(context: Context) -> None:
     """Keep every pod busy with requests that take several seconds, until the pod terminates."""
     context.world.things.put(exports.start_long_requests(context.world))
@@ -123,10 +108,7 @@ def every_part_is_busy(context: Context) -> None:
     customers.add_load_on_every_pod(shop_of(context.world), context.world.traffic)
 
 
-@given(
-    "the health of every pod of the application is being monitored",
-    formerly="every instance of the application is asked all the time whether it works",
-)
+@given("the health of every pod of the application is being monitored")
 def every_instance_is_asked(context: Context) -> None:
     """Keep polling the readiness and liveness of every pod, and keep making sales at each."""
     outage_health.probe_every_pod(context.world)
@@ -143,8 +125,3 @@ def salesperson_has_session_and_basket(context: Context) -> None:
 def owner_is_signed_in(context: Context, company: str) -> None:
     """Create a shop, sign its owner in as a browser would, and keep requesting a page from every pod."""
     context.world.things.put(web_session.start_browser_session(context.world, company))
-
-
-# Former names, which a team's own steps may import.
-people_live_a_day = users_send_requests_with_secrets
-salesperson_has_left_something = salesperson_has_session_and_basket

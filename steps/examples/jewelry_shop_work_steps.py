@@ -84,19 +84,13 @@ def receipts_and_total_stay_the_same(context: Context) -> None:
     receipts.assert_receipts_unchanged(context.world)
 
 
-@then(
-    "the gold price never gets older than {limit:Duration}",
-    formerly="the gold price is at most {limit:Duration} old from then on",
-)
+@then("the gold price never gets older than {limit:Duration}")
 def gold_price_is_fresh(context: Context, limit: Duration) -> None:
     """At every poll, the gold price is no older than the limit."""
     gold_price.assert_price_stays_fresh(context.world, limit)
 
 
-@then(
-    "the gold price is updated exactly once every {period:Duration}",
-    formerly="a new gold price comes exactly once every {period:Duration}",
-)
+@then("the gold price is updated exactly once every {period:Duration}")
 def every_period_has_one_price(context: Context, period: Duration) -> None:
     """While the gold price was polled, no scheduled update was skipped or run twice."""
     periods = gold_price.watched_periods(context.world, period)
@@ -113,10 +107,7 @@ def gold_price_is_refreshed(context: Context, limit: Duration) -> None:
     gold_price.assert_price_refreshed(context.world, limit)
 
 
-@then(
-    "at most {missing:Count} updates of the gold price were missed",
-    formerly="at most {missing:Count} new gold prices are missing",
-)
+@then("at most {missing:Count} updates of the gold price were missed")
 def few_prices_are_left_out(context: Context, missing: int) -> None:
     """Since the last update before the fault, at most this many were skipped, and none ran twice."""
     periods = gold_price.periods_since_scheduler_loss(context.world)
@@ -124,14 +115,7 @@ def few_prices_are_left_out(context: Context, missing: int) -> None:
     expect(periods, matcher, "The gold price was not updated exactly once per scheduled interval")
 
 
-@then(
-    "the other workers continued without losing a valuation",
-    formerly="the other workers went on without losing a valuation",
-)
+@then("the other workers continued without losing a valuation")
 def others_went_on(context: Context) -> None:
     """The other workers never paused for long, and every accepted valuation finished exactly once."""
     hung_worker.assert_other_workers_continued(context.world)
-
-
-# Former names, which a team's own steps may import.
-gold_price_is_young = gold_price_is_fresh

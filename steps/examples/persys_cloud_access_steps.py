@@ -11,7 +11,7 @@ from holdfast_examples.persys_cloud.binding.access import certificates, decoys, 
 from holdfast_examples.persys_cloud.binding.cloud import cloud_of
 
 
-@when("a caller sends {message:Message}", formerly="somebody sends {message:Message}")
+@when("a caller sends {message:Message}")
 def caller_sends(context: Context, message: Callable[[World], InvalidRequests]) -> None:
     """Send an invalid message that is signed with the shared key, and then a valid one for comparison."""
     context.world.things.put(message(context.world))
@@ -35,7 +35,7 @@ def certificates_have_own_names(context: Context) -> None:
     assert_no_differences(context.world.things.get(certificates.CertificateChecks))
 
 
-@then("a correct request of the same kind is accepted", formerly="the correct request beside it is accepted")
+@then("a correct request of the same kind is accepted")
 def correct_request_is_accepted(context: Context) -> None:
     """The valid request is accepted and executed once, which shows that only the mistake caused the rejection."""
     rejected_requests.assert_valid_request_accepted(context.world)
@@ -71,16 +71,13 @@ def repositories_are_listed(context: Context) -> None:
     github.assert_repositories_match(context.world)
 
 
-@then("GitHub was called once for each step of the sign-in", formerly="GitHub was asked once for each step")
+@then("GitHub was called once for each step of the sign-in")
 def github_was_asked_once(context: Context) -> None:
     """GitHub received one authorisation request, one token exchange and one user lookup."""
     github.assert_github_called_once(context.world)
 
 
-@then(
-    "no answer contains a secret of the platform or of GitHub",
-    formerly="no answer holds a secret of the platform or of GitHub",
-)
+@then("no answer contains a secret of the platform or of GitHub")
 def answers_hold_no_secret(context: Context) -> None:
     """No secret appears, in any encoding, in the scenario's responses or on the status pages."""
     github.assert_no_secret_in_responses(context.world)

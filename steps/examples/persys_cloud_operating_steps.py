@@ -26,16 +26,13 @@ def every_server_has_workloads(context: Context) -> None:
     servers.fill_every_server(context.world)
 
 
-@given(
-    "this server runs three more workloads, and is fetching eleven from a slow repository",
-    formerly="this server has three more that run, and eleven on their way from a slow repository",
-)
+@given("this server runs three more workloads, and is fetching eleven from a slow repository")
 def server_is_busy(context: Context) -> None:
     """Give this server three running and eleven pending workloads, none of which fits another server."""
     servers.keep_busy(context.world)
 
 
-@given("the metrics of all parts have been read", formerly="the figures of all parts have been read")
+@given("the metrics of all parts have been read")
 def metrics_have_been_read(context: Context) -> None:
     """Read the metrics of all components, as a baseline for later steps."""
     metric_checks.record_baseline(context.world)
@@ -107,10 +104,7 @@ def gateways_use(context: Context, source: str, limit: Duration) -> None:
     service_discovery.assert_discovery_source(context.world, source, limit)
 
 
-@then(
-    "exactly one scheduler leads in each of {looks:Count} checks",
-    formerly="exactly one scheduler leads at each of {looks:Count} looks",
-)
+@then("exactly one scheduler leads in each of {looks:Count} checks")
 def one_scheduler_leads(context: Context, looks: int) -> None:
     """At every poll, exactly one scheduler reports that it is the leader, and the database names the same one."""
     leader_election.assert_single_leader(context.world, looks)
@@ -122,19 +116,13 @@ def another_scheduler_leads(context: Context, limit: Duration) -> None:
     leader_election.assert_new_leader(context.world, limit)
 
 
-@then(
-    "the new server is registered with its size and labels within {limit:Duration} after its start",
-    formerly="it is registered with its size and labels within {limit:Duration} after its start",
-)
+@then("the new server is registered with its size and labels within {limit:Duration} after its start")
 def new_server_is_registered(context: Context, limit: Duration) -> None:
     """The new server is registered with the size and labels from its settings, and its name resolves to it."""
     servers.assert_new_server_registered(context.world, limit)
 
 
-@then(
-    "the new server runs a workload within {limit:Duration} after its start",
-    formerly="a workload runs on it within {limit:Duration} after its start",
-)
+@then("the new server runs a workload within {limit:Duration} after its start")
 def new_server_works(context: Context, limit: Duration) -> None:
     """One of the workloads that customers keep ordering runs on the new server in time."""
     servers.assert_new_server_used(context.world, limit)
@@ -146,16 +134,13 @@ def server_is_inactive(context: Context, limit: Duration) -> None:
     servers.assert_server_inactive(context.world, limit)
 
 
-@then(
-    "the workloads of this server run on other servers within {limit:Duration}",
-    formerly="its workloads run on other servers within {limit:Duration}",
-)
+@then("the workloads of this server run on other servers within {limit:Duration}")
 def workloads_have_moved(context: Context, limit: Duration) -> None:
     """The server's workloads run and respond on other servers. Any that fit nowhere else are shown as waiting."""
     servers.assert_workloads_moved(context.world, limit)
 
 
-@then("the workload is placed on the only server that fits", formerly="it is placed on the only server that fits")
+@then("the workload is placed on the only server that fits")
 def placed_where_it_fits(context: Context) -> None:
     """The response, the database, the container engines and the scheduler's log all name the one suitable server."""
     placement.assert_on_suitable_server(context.world)
@@ -167,10 +152,7 @@ def refusal_names_each_server(context: Context) -> None:
     placement.assert_reason_per_server(context.world)
 
 
-@then(
-    "each server has got exactly as many workloads as it has room for",
-    formerly="each server has got exactly as many as it has room for",
-)
+@then("each server has got exactly as many workloads as it has room for")
 def servers_are_full(context: Context) -> None:
     """Each server has been assigned exactly as many workloads as its capacity allows."""
     placement.assert_filled_to_capacity(context.world)
@@ -182,10 +164,7 @@ def never_overbooked(context: Context) -> None:
     placement.assert_never_overbooked(context.world)
 
 
-@then(
-    "the fullest server has at most {most:Count} workloads more than the emptiest",
-    formerly="no server has more than {most:Count} workloads more than another",
-)
+@then("the fullest server has at most {most:Count} workloads more than the emptiest")
 def workloads_are_spread(context: Context, most: int) -> None:
     """The servers' workload counts, read from their container engines, differ by at most this number."""
     placement.assert_evenly_spread(context.world, most)
@@ -197,10 +176,7 @@ def accepted_orders_run(context: Context, limit: Duration) -> None:
     order_consistency.assert_running_after_fault(context.world, limit)
 
 
-@then(
-    "no order is lost, duplicated, or carried out although it was refused",
-    formerly="no order is lost, doubled, or carried out although it was refused",
-)
+@then("no order is lost, duplicated, or carried out although it was refused")
 def orders_match_responses(context: Context) -> None:
     """The database records and the containers match the responses that customers got to their orders."""
     order_consistency.assert_orders_match_responses(context.world)
@@ -212,18 +188,13 @@ def orders_had_answers(context: Context, limit: Duration) -> None:
     order_consistency.assert_responses_in_time(context.world, limit)
 
 
-@then(
-    "orders during the failure were refused with the reason", formerly="orders were refused with the reason meanwhile"
-)
+@then("orders during the failure were refused with the reason")
 def orders_were_refused(context: Context) -> None:
     """Orders that could not be executed during the fault were rejected with a reason, and never confirmed."""
     order_consistency.assert_rejected_with_reason(context.world)
 
 
-@then(
-    "more than {share:Percent} of the workloads of each kind run within {limit:Duration}",
-    formerly="more than {share:Percent} of each kind run within {limit:Duration}",
-)
+@then("more than {share:Percent} of the workloads of each kind run within {limit:Duration}")
 def most_of_each_kind_run(context: Context, share: Decimal, limit: Duration) -> None:
     """More than this share of each kind of workload runs and responds within the limit after the last order."""
     performance.assert_share_running(context.world, float(share), limit)
@@ -241,10 +212,7 @@ def pages_are_quick(context: Context, share: Decimal, limit: Duration) -> None:
     performance.assert_route_latency(context.world, float(share), limit)
 
 
-@then(
-    "memory, files, threads, disks and records are back at their earlier level within {limit:Duration}",
-    formerly="memory, files, threads, disks and records are back at their level within {limit:Duration}",
-)
+@then("memory, files, threads, disks and records are back at their earlier level within {limit:Duration}")
 def everything_is_free_again(context: Context, limit: Duration) -> None:
     """Resource usage returns to its level after the warm-up. Memory may stay up to 20% higher."""
     leaks.assert_resources_released(context.world, limit)
@@ -256,36 +224,19 @@ def last_orders_are_as_quick(context: Context, share: Decimal) -> None:
     leaks.assert_no_slowdown(context.world, float(share))
 
 
-@then(
-    "the metrics show exactly these requests, workloads and repairs",
-    formerly="the figures show exactly these requests, workloads and repairs",
-)
+@then("the metrics show exactly these requests, workloads and repairs")
 def metrics_match_activity(context: Context) -> None:
     """The counters of requests, workloads and container repairs exist, and rose by exactly the scenario's activity."""
     metric_checks.assert_metrics_match_activity(context.world)
 
 
-@then(
-    "the number of metrics does not grow with the number of workloads",
-    formerly="the figures have no series for single workloads",
-)
+@then("the number of metrics does not grow with the number of workloads")
 def metric_series_do_not_grow(context: Context) -> None:
     """New workloads have added no new time series to the metrics."""
     metric_checks.assert_no_new_series(context.world)
 
 
-@then(
-    "the logs show the repaired order step by step within {limit:Duration}, and no error",
-    formerly="the logs tell its course in the order of time within {limit:Duration}, and no error",
-)
+@then("the logs show the repaired order step by step within {limit:Duration}, and no error")
 def logs_show_order_history(context: Context, limit: Duration) -> None:
     """The logs show each stage from scheduling to repair, in sequence, under the order's ID."""
     order_logs.assert_events_logged_in_order(context.world, limit)
-
-
-# Former names, which a team's own steps may import.
-figures_have_been_read = metrics_have_been_read
-orders_are_as_told = orders_match_responses
-figures_are_true = metrics_match_activity
-figures_do_not_grow = metric_series_do_not_grow
-logs_tell_the_course = logs_show_order_history

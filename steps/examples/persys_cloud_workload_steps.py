@@ -28,7 +28,7 @@ def workload_is_running(context: Context, kind: OrderFactory) -> None:
     ordering.place_and_wait(context.world, [kind(cloud_of(context.world))])
 
 
-@given("the web server has written a file into its volume", formerly="it has written something into its volume")
+@given("the web server has written a file into its volume")
 def volume_is_written(context: Context) -> None:
     """Make the web server write a file to its volume."""
     ordered_settings.write_into_volume(context.world)
@@ -40,10 +40,7 @@ def server_has_bystanders(context: Context) -> None:
     bystanders.create_bystanders(context.world)
 
 
-@given(
-    "this server runs a program with a similar name that the platform did not start",
-    formerly="somebody else runs a program with a similar name there",
-)
+@given("this server runs a program with a similar name that the platform did not start")
 def server_has_foreign_program(context: Context) -> None:
     """Start a container directly on the server, bypassing the platform, and watch it with the other workloads."""
     bystanders.start_unmanaged_container(context.world)
@@ -74,13 +71,13 @@ def customer_does(context: Context, errand: Callable[[World], object]) -> None:
 
 
 @when("the customer {goal:Wish} the failed workload")
-@when("the customer {goal:Wish} the web server", formerly="the customer {goal:Wish} it")
+@when("the customer {goal:Wish} the web server")
 def customer_changes_workload_state(context: Context, goal: str) -> None:
     """Ask the gateway to change the workload's state, for example to stop or remove it."""
     ordering.request_state_change(context.world, cloud_of(context.world).current_order, goal)
 
 
-@when("the web server is {what:Mishap} on its server", formerly="it is {what:Mishap} on its server")
+@when("the web server is {what:Mishap} on its server")
 def container_is_disrupted(context: Context, what: str) -> None:
     """Stop, kill or delete the container directly in its engine, and keep polling its port from then on."""
     container_repairs.disrupt_container(context.world, what)
@@ -113,10 +110,7 @@ def every_workload_runs_again(context: Context, limit: Duration) -> None:
 
 
 @then("the web server is shown as {status:Status} within {limit:Duration}")
-@then(
-    "the workload is shown as {status:Status} within {limit:Duration}",
-    formerly="it is shown as {status:Status} within {limit:Duration}",
-)
+@then("the workload is shown as {status:Status} within {limit:Duration}")
 @then("the first order is shown as {status:Status} within {limit:Duration}")
 @then("the web servers are shown as {status:Status} within {limit:Duration}")
 @then("the jobs are shown as {status:Status} within {limit:Duration}")
@@ -125,39 +119,31 @@ def status_is_shown(context: Context, status: str, limit: Duration) -> None:
     workload_state.assert_status(context.world, status, limit)
 
 
-@then(
-    "the status showed every change on the server within {limit:Duration}, and never too early",
-    formerly="every status has followed the server within {limit:Duration}, and none went before it",
-)
+@then("the status showed every change on the server within {limit:Duration}, and never too early")
 def status_has_been_true(context: Context, limit: Duration) -> None:
     """Every recorded status change followed the container engine's event in time, and never preceded it."""
     status_history.assert_status_accurate(context.world, limit)
 
 
-@then(
-    "nothing of the removed workload is left within {limit:Duration}",
-    formerly="nothing of it is left within {limit:Duration}",
-)
+@then("nothing of the removed workload is left within {limit:Duration}")
 def nothing_is_left_of_it(context: Context, limit: Duration) -> None:
     """The removed workload's database record, container and volume are gone in time."""
     workload_state.assert_removed(context.world, limit)
 
 
-@then(
-    "the workload has exactly the settings that were ordered", formerly="it has exactly the settings that were ordered"
-)
+@then("the workload has exactly the settings that were ordered")
 def settings_are_as_ordered(context: Context) -> None:
     """The database, the engine and the workload show the ordered variables, ports, volumes and privileges only."""
     ordered_settings.assert_settings_as_ordered(context.world)
 
 
-@then("the volume of the web server still holds the file", formerly="its volume still holds what it has written")
+@then("the volume of the web server still holds the file")
 def volume_is_kept(context: Context) -> None:
     """The new container finds the file of the old one."""
     ordered_settings.assert_volume_kept(context.world)
 
 
-@then("the workload was started exactly once", formerly="it was started exactly once")
+@then("the workload was started exactly once")
 def started_once(context: Context) -> None:
     """All responses name the same workload and server, and the engine has started one container, once."""
     ordering.assert_started_once(context.world)
@@ -169,25 +155,19 @@ def output_can_be_read(context: Context, limit: Duration) -> None:
     job_output.assert_output_readable(context.world, limit)
 
 
-@then(
-    "the port of the web server has answered again within {limit:Duration}",
-    formerly="its port has answered again within {limit:Duration}",
-)
+@then("the port of the web server has answered again within {limit:Duration}")
 def port_answers_again(context: Context, limit: Duration) -> None:
     """The time from the container's failure until its port responds steadily again is within the limit."""
     container_repairs.assert_port_recovers(context.world, limit)
 
 
-@then("the platform has repaired the web server exactly once", formerly="the platform has repaired it exactly once")
+@then("the platform has repaired the web server exactly once")
 def repaired_once(context: Context) -> None:
     """The database, the log and the engine each show one repair, and the engine's own restart policy is off."""
     container_repairs.assert_repaired_once(context.world)
 
 
-@then(
-    "the web server is not repaired a second time after the failure has ended",
-    formerly="it is not repaired a second time after the failure has ended",
-)
+@then("the web server is not repaired a second time after the failure has ended")
 def not_repaired_twice(context: Context) -> None:
     """When the former leader among the schedulers resumes, it does not repair the already repaired container again."""
     container_repairs.assert_no_second_repair(context.world)
@@ -199,35 +179,25 @@ def repairs_are_counted(context: Context) -> None:
     container_repairs.assert_repairs_counted(context.world)
 
 
-@then(
-    "for {span:Duration} the other workloads are not disturbed",
-    formerly="for {span:Duration} the other workloads are left alone",
-)
+@then("for {span:Duration} the other workloads are not disturbed")
 def others_are_left_alone(context: Context, span: Duration) -> None:
     """The platform does not repair, replace or disrupt unaffected workloads, or containers that it did not start."""
     bystanders.assert_undisturbed(context.world, span)
 
 
-@then(
-    "the failed workload was tried {attempts:Count} times, with growing pauses",
-    formerly="it was tried {attempts:Count} times, with growing pauses",
-)
+@then("the failed workload was tried {attempts:Count} times, with growing pauses")
 def tried_so_often(context: Context, attempts: int) -> None:
     """Count the start attempts in the container engine, or in the agent's log if there was nothing to start."""
     retries.assert_attempt_count(context.world, attempts)
 
 
-@then(
-    "for {span:Duration} the failed workload is not tried again", formerly="for {span:Duration} it is not tried again"
-)
+@then("for {span:Duration} the failed workload is not tried again")
 def not_tried_again(context: Context, span: Duration) -> None:
     """The platform makes no further attempt to start the failed workload during this time."""
     retries.assert_not_retried(context.world, span)
 
 
-@then(
-    "the failed workload is tried again within {limit:Duration}", formerly="it is tried again within {limit:Duration}"
-)
+@then("the failed workload is tried again within {limit:Duration}")
 def tried_again(context: Context, limit: Duration) -> None:
     """The platform tries to start the failed workload again after its customer has requested that."""
     retries.assert_retried(context.world, limit)
@@ -249,9 +219,3 @@ def good_orders_are_undisturbed(context: Context) -> None:
 def hidden_commands_are_harmless(context: Context) -> None:
     """Injected commands created no file and made no request, although they work in the customer's own container."""
     command_injection.assert_no_command_executed(context.world)
-
-
-# Former names, which a team's own steps may import.
-customer_wishes = customer_changes_workload_state
-mishap_happens = container_is_disrupted
-every_mishap_happens = three_containers_are_disrupted

@@ -25,7 +25,7 @@ def mistakes_are_tried(context: Context, somebody_tries: Callable[[World, Any], 
     context.world.things.put(somebody_tries(context.world, context.table))
 
 
-@then("the request is refused because {reason:Reason}", formerly="it is refused because {reason:Reason}")
+@then("the request is refused because {reason:Reason}")
 @then("the last request is refused because {reason:Reason}")
 @then("each of these requests is refused because {reason:Reason}")
 def it_is_refused(context: Context, reason: str) -> None:
@@ -68,7 +68,3 @@ def same_thing_is_stored(context: Context, thing: type[Any]) -> None:
 
     comparison = context.world.things.latest(thing).beside_stored(context.world)
     expect(comparison, rows.is_identical(), f"The stored data differs from what was confirmed: {comparison.name}")
-
-
-# Former names, which a team's own steps may import.
-somebody_pretends = caller_uses_invalid_credentials

@@ -34,10 +34,7 @@ def sales_are_confirmed(context: Context, number: int) -> None:
     expect(concurrent_sales, sales.confirms_exactly(number), f"There should be exactly {number} confirmed sales")
 
 
-@then(
-    "the other sales are refused because too little is in stock",
-    formerly="everybody else is told that too few are left",
-)
+@then("the other sales are refused because too little is in stock")
 def others_are_told(context: Context) -> None:
     """Each rejected customer is told how many pieces are left, and nothing of that sale is stored."""
     concurrent_sales = context.world.things.latest(sales.ConcurrentSales)

@@ -15,9 +15,7 @@ def roll_out_is_set(context: Context, stage: tuple[str, str]) -> None:
 
 
 @given(
-    "the circuit breaker of the monolith is set to stay open for {pause:Duration}",
-    formerly="the monolith is set to leave a failing listings service alone for {pause:Duration}",
-    hits=rollout.SETTINGS_CHANGE_HITS,
+    "the circuit breaker of the monolith is set to stay open for {pause:Duration}", hits=rollout.SETTINGS_CHANGE_HITS
 )
 def pause_is_set(context: Context, pause: Duration) -> None:
     """Set how long the monolith's circuit breaker stays open before it allows a trial call."""
@@ -26,7 +24,6 @@ def pause_is_set(context: Context, pause: Duration) -> None:
 
 @when(
     "{number:Count} {people:People} use the marketplace after each of these roll-out changes:",
-    formerly="{number:Count} {people:People} come after each of these changes of the roll-out:",
     hits=rollout.SETTINGS_CHANGE_HITS,
 )
 def customers_come_after_changes(context: Context, number: int, people: str) -> None:
@@ -50,10 +47,7 @@ def monolith_serves_everybody(context: Context) -> None:
     )
 
 
-@then(
-    "the log of the monolith names each mistyped percentage",
-    formerly=["the log of the monolith names each mistyped share", "its log names each mistyped share"],
-)
+@then("the log of the monolith names each mistyped percentage")
 def log_names_mistaken_shares(context: Context) -> None:
     """The monolith has logged each invalid rollout percentage, so that the operator can correct it."""
     expect(
@@ -63,13 +57,7 @@ def log_names_mistaken_shares(context: Context) -> None:
     )
 
 
-@then(
-    "the listings service serves the chosen percentage of customers each time",
-    formerly=[
-        "the announced share of customers is served by the listings service each time",
-        "the announced share of them is moved each time",
-    ],
-)
+@then("the listings service serves the chosen percentage of customers each time")
 def announced_share_is_moved(context: Context) -> None:
     """The listings service serves about the set share of customers (exactly at 0% and 100%), and no shop listings."""
     matcher = rollout.route_configured_share()
@@ -80,10 +68,7 @@ def announced_share_is_moved(context: Context) -> None:
     )
 
 
-@then(
-    "no customer goes back and forth between monolith and listings service",
-    formerly="no customer goes back and forth between the two sides",
-)
+@then("no customer goes back and forth between monolith and listings service")
 def moved_customers_stay(context: Context) -> None:
     """A customer's requests always go to the same backend, until a higher percentage moves that customer."""
     matcher = rollout.have_sticky_routing()

@@ -52,13 +52,7 @@ def seller_publishes_offers(context: Context) -> None:
     context.world.things.put(searches.publish(market_of(context.world)))
 
 
-@then(
-    "monolith and listings service find these listings by word, category and price within {limit:Duration}",
-    formerly=[
-        "both sides find these listings by word, category and price within {limit:Duration}",
-        "both sides find them by word, category and price within {limit:Duration}",
-    ],
-)
+@then("monolith and listings service find these listings by word, category and price within {limit:Duration}")
 def both_sides_find_them(context: Context, limit: Duration) -> None:
     """In both the monolith and the listings service, each search returns exactly the matching listings."""
     searches.assert_searches_correct(context.world, limit)
@@ -77,7 +71,7 @@ def operator_checks_listings_service(context: Context) -> None:
 
 
 @then("the listings service passes every check within {limit:Duration}")
-@then("the marketplace passes every check within {limit:Duration}", formerly="all checks pass within {limit:Duration}")
+@then("the marketplace passes every check within {limit:Duration}")
 def checks_pass(context: Context, limit: Duration) -> None:
     """All smoke checks that were run have passed. The limit applies to their total duration."""
     expect(
@@ -106,19 +100,13 @@ def few_connections(context: Context, limit: int) -> None:
     expect(connections, readiness.are_at_most(limit), "The listings service takes too many connections to its database")
 
 
-@then(
-    "the listings service was asked once for each request, and the monolith passed on its answer",
-    formerly="the listings service was asked once for each request, and has answered itself",
-)
+@then("the listings service was asked once for each request, and the monolith passed on its answer")
 def service_has_answered_itself(context: Context) -> None:
     """The monolith forwarded each request once and returned the response, even a rejection, without a fallback."""
     visits.assert_service_called_once(context.world)
 
 
-@then(
-    "no customer was told that an existing listing does not exist",
-    formerly="nobody was told that the listing does not exist",
-)
+@then("no customer was told that an existing listing does not exist")
 def nobody_was_misled(context: Context) -> None:
     """Each request during the failure got the listing or an error, never a 404."""
     attempts = customers.attempts_since_fault(Incident.of(context.world))
@@ -141,10 +129,7 @@ def customer_asks_until_closed(context: Context) -> None:
     context.world.things.put(breaker.try_until_closed(context.world))
 
 
-@then(
-    "the circuit breaker has closed after {trials:Count} successful trial calls",
-    formerly="it has taken {trials:Count} successful trials",
-)
+@then("the circuit breaker has closed after {trials:Count} successful trial calls")
 def breaker_has_closed(context: Context, trials: int) -> None:
     """The listings service had responded exactly this many times when the circuit breaker closed."""
     reason = f"The circuit breaker did not close after exactly {trials} successful test calls"
@@ -165,19 +150,13 @@ def everybody_gets_the_right_listing(context: Context) -> None:
     )
 
 
-@then(
-    "the log shows which program answered each request, and why",
-    formerly="the log tells who answered each request, and why",
-)
+@then("the log shows which program answered each request, and why")
 def logs_say_who_answered(context: Context) -> None:
     """For each request, the log names the backend that really served it and the routing rule that applied."""
     routing_logs.assert_routing_logged(context.world)
 
 
-@then(
-    "the listings service has received the customer's own sign-in",
-    formerly="the listings service knows the customer by the customer's own sign-in",
-)
+@then("the listings service has received the customer's own sign-in")
 def sign_in_arrives(context: Context) -> None:
     """The monolith forwards the customer's credentials to the listings service unchanged."""
     access_checks.assert_tokens_forwarded(context.world)
@@ -195,9 +174,7 @@ def both_hold_the_same_again(context: Context, limit: Duration) -> None:
     consistency.assert_backends_in_sync(context.world, limit, after_failure=True)
 
 
-@then(
-    "for {span:Duration} no listing is copied to the listings service", formerly="for {span:Duration} nothing is copied"
-)
+@then("for {span:Duration} no listing is copied to the listings service")
 def nothing_is_copied(context: Context, span: Duration) -> None:
     """No new listing is replicated from the monolith to the listings service during this time."""
     consistency.assert_nothing_copied(context.world, span)

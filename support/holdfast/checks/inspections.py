@@ -95,14 +95,12 @@ def assert_no_differences(inspection: Inspection) -> None:
 
 
 def store_with_primary(world: World, name: str) -> LedStore:
-    """Return the named store, which must have a primary. Without a name, return the one of an earlier step."""
-    if name:
-        world.things.put(leader_of(name)(world))
+    """Return the named store, which must have a primary."""
+    world.things.put(leader_of(name)(world))
     return world.things.get(InspectedPrimary).store
 
 
 def store_with_servers(world: World, noun: str) -> BaseStore:
-    """Return the store that steps call `noun`. Without a noun, return the one of an earlier step."""
-    if noun:
-        world.things.put(servers_of(noun)(world))
+    """Return the store that steps call `noun`."""
+    world.things.put(servers_of(noun)(world))
     return world.things.get(InspectedMembers).store

@@ -27,7 +27,6 @@ class System:
     own: type[Section] = Section  # the schema of the profile key `own`
     installation: Callable[..., Any] | str | None = None  # builds its Installation from a World; None: the generic one
     words: Words | str = field(default_factory=dict)
-    former_words: Mapping[str, Mapping[str, str]] | str = field(default_factory=dict)  # type -> old word -> today's
     victims: Sequence[Any] | str = ()  # each a Victim
     types: Mapping[str, Callable[[str], object]] | str = field(default_factory=dict)  # for behave.register_type
     steps: Sequence[str | Path] = ()  # step files; a relative name is a glob in the shipped steps/ and steps/examples/

@@ -35,7 +35,7 @@ _SAMPLES = {
     "d": "2",  # behave's own type for a whole number
     "Somebody": "the customer",
 }
-_ONLY_FOR_OLD_FEATURES = ("is looked up", "are looked up", "they are exactly as agreed")
+_NOT_OFFERED = ("is looked up", "are looked up", "they are exactly as agreed")
 
 
 @dataclass(frozen=True, slots=True)
@@ -73,7 +73,7 @@ def unchecked_examples() -> Iterator[ExampleStep]:
     for step_type, definitions in registry.steps.items():
         for definition in definitions:
             owners = vocabulary.owners_of(definition.location.filename)
-            if owners is None or current_pattern_of(definition) or definition.pattern.endswith(_ONLY_FOR_OLD_FEATURES):
+            if owners is None or current_pattern_of(definition) or definition.pattern.endswith(_NOT_OFFERED):
                 continue
             is_shipped = definition in registry.translator.definitions[step_type]
             for values in _parameter_values(definition.pattern, words, profiles):

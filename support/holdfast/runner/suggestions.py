@@ -18,6 +18,8 @@ from behave.step_registry import StepRegistry
 from holdfast.base.feature_files import features_of
 from holdfast.base.paths import is_user_feature
 from holdfast.journeys.step_text import CUSTOMER_PATTERN
+from holdfast.migrations.steps import successors
+from holdfast.profiles.stores import CACHE, DATABASE, QUEUE
 from holdfast.profiles.systems import SYSTEMS
 from holdfast.report.labels import system_of
 from holdfast.runner.inapplicable_steps import applicability_in
@@ -65,7 +67,10 @@ class Suggester:
         keyword = step.step_type.title()
         if is_too_long(step.name):
             return f"{step.location}: this step is undefined: {keyword} {step.name[:80]}...\n"
-        if readings_of(step, self._registry):
+        if current := self._current_wordings(step):
+            problem, heading = "undefined", "It has been reworded, and `holdfast upgrade` updates your features. Write:"
+            texts = current
+        elif readings_of(step, self._registry):
             problem, heading = "ambiguous", "Write the one that you mean:"
             texts = self._first_valid(step, self._meanings(step, tokenize(step.name), only_exact=True), _MAX_READINGS)
             texts = texts or self.similar_steps(step)
@@ -84,6 +89,14 @@ class Suggester:
         elif len(lines) == 1:
             lines += self._hints(step)
         return "\n".join([*lines, ""])
+
+    def _current_wordings(self, step: Any) -> list[str]:
+        """Return today's text of a step from an earlier release. One that names no store has a text for each."""
+        texts = []
+        for store in (DATABASE, CACHE, QUEUE):
+            candidates = ("\n".join(steps) for steps in successors(step.name, store))
+            texts += self._first_valid(step, candidates, 1)
+        return list(dict.fromkeys(texts))
 
     def _hints(self, step: Any) -> list[str]:
         """Return how to get a step that nothing can replace, or else where to look for one."""

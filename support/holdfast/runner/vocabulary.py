@@ -11,7 +11,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from contextlib import AbstractContextManager, contextmanager, suppress
+from contextlib import contextmanager, suppress
 from dataclasses import dataclass, field, replace
 from decimal import Decimal
 from pathlib import Path
@@ -261,9 +261,11 @@ def is_shipped(file: str) -> bool:
     return resolved_source_file(file).parent in map(resolved_source_file, _shipped_step_folders())
 
 
-def all_steps_loaded() -> AbstractContextManager[None]:
-    """Load the steps and words of all systems for a `with` block, to explain a step that is out of scope."""
-    return temporary_scope(_full_scope())
+@contextmanager
+def all_steps_loaded() -> Iterator[None]:
+    """Load the steps and words of all systems for a `with` block, whatever the scope of the run."""
+    with temporary_scope(_full_scope()):
+        yield
 
 
 @contextmanager
@@ -380,25 +382,18 @@ def _somebody(text: str) -> str:
 
 
 def words_by_owner(scope: StepScope) -> dict[str, WordsByType]:
-    """Return the phrases that step parameters accept, including former ones, by the system that defines them.
+    """Return the phrases that step parameters accept, by the system that defines them.
 
     The phrases that apply to any system are under the key "".
     """
-    general_words = _general_words(scope)
-    owners = {_NO_SYSTEM: general_words}
+    owners = {_NO_SYSTEM: _general_words(scope)}
     for system in scope.systems:
-        system_words = _merge_words(resolved(system.words), _victim_words(resolved(system.victims)))
-        current_words = _merge_words(general_words, system_words)
-        for type_name, renamed in resolved(system.former_words).items():
-            meanings = system_words.setdefault(type_name, {})
-            for old_word, new_word in renamed.items():
-                meanings[old_word] = current_words[type_name][new_word]
-        owners[system.name] = system_words
+        owners[system.name] = _merge_words(resolved(system.words), _victim_words(resolved(system.victims)))
     return owners
 
 
 def phrases_by_type(system: str = "") -> WordsByType:
-    """Return the current phrases that each step parameter type accepts, for one system or for all loaded systems."""
+    """Return the phrases that each step parameter type accepts, for one system or for all loaded systems."""
     scope = _scope_to_list(system)
     system_words = [resolved(member.words) for member in scope.systems]
     return _merge_words(_general_words(scope), *system_words, _victim_words(_victims(scope)))

@@ -1,7 +1,8 @@
-"""Each table of mistakes, of today and of 15a9604, is understood by its binding; a dry run does not read tables."""
+"""Each table of mistakes, of today and of upgraded features, is understood by its binding; a dry run does not read tables."""
 
 from __future__ import annotations
 
+import shutil
 from collections.abc import Callable, Iterator
 from contextlib import suppress
 from importlib import import_module
@@ -13,9 +14,10 @@ import pytest
 
 from holdfast.base.errors import Unknown
 from holdfast.base.feature_files import read
+from holdfast.commands.upgrade import upgrade
 from holdfast.runner import vocabulary
 from holdfast_examples.common.binding.mistake_tables import read_mistakes
-from support.tests.releases.frozen import CHECKOUT
+from support.tests.releases.frozen import CHECKOUT, unpack
 
 SYSTEMS = ("svetu", "persys-cloud", "bud-stack", "hello-dd")
 ENDING = " for each of these mistakes:"
@@ -51,10 +53,19 @@ def resolve(trial: Callable[..., object], table: Any) -> list[str]:
     return found
 
 
+@pytest.fixture(scope="module", params=["today", "15a9604", "92e8eda2"])
+def home(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Path:
+    if request.param == "today":
+        return CHECKOUT
+    release = unpack(request.param, tmp_path_factory.mktemp("release"))
+    shutil.rmtree(release / "steps", ignore_errors=True)  # they would count as the team's own
+    upgrade([release / "features"], print, dry_run=False)
+    return release
+
+
 @pytest.mark.parametrize("system", SYSTEMS)
-@pytest.mark.parametrize("released", [False, True], ids=["today", "15a9604"])
-def test_every_cell_names_a_mistake_of_its_own(old: Path, system: str, *, released: bool) -> None:
-    found = list(tables(old if released else CHECKOUT, system))
+def test_every_cell_names_a_mistake_of_its_own(home: Path, system: str) -> None:
+    found = list(tables(home, system))
     assert found
     for trial, table in found:
         assert len(set(resolve(trial, table))) == len(table.rows), table.rows

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import re
 import shutil
 from pathlib import Path
@@ -12,10 +13,13 @@ from holdfast import cli
 from holdfast.base.errors import ExitCode
 from holdfast.base.feature_files import read
 from holdfast.commands.upgrade import upgrade
-from holdfast.migrations.format1 import upgrade_table
+from holdfast.migrations import steps as former_steps
 from holdfast.profiles import load_profile
+from holdfast.runner import vocabulary
+from holdfast.runner.own_steps import readings_of
 from holdfast.runner.tags import require_known_tags
-from support.tests.releases.frozen import CHECKOUT, known, python
+from support.tests.releases.frozen import CHECKOUT, known
+from support.tests.runner.test_wording import PROFILE, step
 
 OLD = """\
 # Grüße: "all sources are asked who leads the database" @needs.fences
@@ -39,33 +43,14 @@ Feature: Ours
   all sources are asked who leads the database
 
   Scenario Outline: Losses
-    When the leading cache server <loss>
-    Then no customer was turned away
+    When the primary cache server <loss>
+    Then no requests fail
     And 95 % of the served customers waited at most 2 seconds
     And our own step passes
 
     Examples:
       | loss                | note                |
       | is killed without warning | is deleted by force |
-"""
-# Prints the place of each step below a folder that today's steps do not know, then each of some sentences.
-UNDEFINED = """
-import sys
-from pathlib import Path
-from behave.model import Step
-from behave.runner_util import load_step_modules
-from behave.step_registry import registry
-from holdfast.base.feature_files import features_of
-from holdfast.runner import vocabulary
-vocabulary.register()
-load_step_modules([sys.argv[1], *map(str, Path(sys.argv[1]).glob("examples"))])
-for file, feature in features_of(Path("features")):
-    for step in (step for scenario in feature.walk_scenarios() for step in scenario.all_steps):
-        if not registry.find_step_definition(step):
-            print(f"{file}:{step.line}")
-for text in sys.argv[2:]:
-    if not any(registry.find_step_definition(Step("", 1, "", kind, text)) for kind in ("given", "when", "then")):
-        print(text)
 """
 
 
@@ -78,30 +63,34 @@ def contents(folder: Path) -> dict[Path, bytes]:
     return {file: file.read_bytes() for file in folder.rglob("*") if file.is_file()}
 
 
-@pytest.mark.process
 def test_every_step_of_c1a437c_is_rewritten_to_an_existing_step_or_reported(first: Path) -> None:
+    shutil.rmtree(first / "steps", ignore_errors=True)  # they would count as the team's own
     code, said = upgraded(first / "features")
     assert code == ExitCode.USAGE
     assert sum(len(read(file).walk_scenarios()) for file in first.glob("features/*/*.feature")) == 142
     named = set(re.findall(r"^(\S+:\d+): no exact replacement", said, re.MULTILINE))
     nearest = {suggestion for suggestion in re.findall(r"^    (.*)", said, re.MULTILINE) if "<" not in suggestion}
-    ran = python(first, "-c", UNDEFINED, str(CHECKOUT / "steps"), *nearest)
-    assert ran.returncode == 0, ran.stderr
-    assert set(ran.stdout.splitlines()) == named
+    undefined = set()
+    with vocabulary.all_steps_loaded():
+        for file in first.glob("features/*/*.feature"):
+            steps = (one for scenario in read(file).walk_scenarios() for one in scenario.all_steps)
+            undefined.update(f"{file.relative_to(first)}:{one.line}" for one in steps if not readings_of(one))
+        for text in nearest:
+            assert any(readings_of(step(f"{keyword} {text}")) for keyword in ("Given", "When", "Then")), text
+    assert undefined == named
     before = contents(first)
     assert set(re.findall(r"^(\S+:\d+): no exact", upgraded(first / "features")[1], re.MULTILINE)) == named
     assert contents(first) == before
 
 
 def test_a_replacement_step_keeps_every_quantity() -> None:
-    for old, new in upgrade_table("sentences").items():
+    for old, new in former_steps._table()["steps"].items():
         amounts = set(re.findall(r"\{(limit|span|share|failed|number|rate|period|missing|total|price|tax)\}", old))
         assert all(f"{{{amount}}}" in " ".join(new) for amount in amounts), old
 
 
-def test_todays_features_and_steps_are_left_alone(tmp_path: Path) -> None:
-    for name in ("features", "steps"):
-        shutil.copytree(CHECKOUT / name, tmp_path / name)
+def test_todays_features_are_left_alone(tmp_path: Path) -> None:
+    shutil.copytree(CHECKOUT / "features", tmp_path / "features")
     before = contents(tmp_path)
     assert upgraded(tmp_path)[0] == ExitCode.OK
     assert contents(tmp_path) == before
@@ -161,3 +150,52 @@ def test_unreadable_files_are_named_and_the_others_upgraded(tmp_path: Path, caps
     assert re.findall(r"^(\S+):\d+: not upgraded", capsys.readouterr().out, re.MULTILINE) == list(broken)
     assert (tmp_path / "d.feature").read_text() == NEW
     assert cli.main(["upgrade", "missing"]) == ExitCode.USAGE
+
+
+def write_feature(folder: Path, *steps: str) -> Path:
+    (folder / "features").mkdir()
+    (file := folder / "features/a.feature").write_text("\n".join(["Feature: A", "@disruptive", "Scenario: B", *steps]))
+    return file
+
+
+def test_a_step_that_names_no_store_gets_the_one_that_was_looked_up(tmp_path: Path) -> None:
+    steps = ("Then all others copy it", "When the leader of the cache is looked up", "Then all others copy it")
+    file = write_feature(tmp_path, *steps)
+    code, said = upgraded(file)
+    assert (code, re.findall(r":(\d+): no exact replacement", said)) == (ExitCode.USAGE, ["4"])
+    assert file.read_text().splitlines()[3:] == [*steps[:2], "Then every replica of the cache follows the primary"]
+
+
+def test_a_teams_own_step_in_a_former_wording_stays(tmp_path: Path) -> None:
+    (tmp_path / "steps").mkdir()
+    (tmp_path / "steps/ours.py").write_text('@then("no customer was turned away")\ndef served(context): ...')
+    file = write_feature(tmp_path, "When the customer presses the button", "Then no customer was turned away")
+    before = file.read_text()
+    code, said = upgraded(file)
+    assert (file.read_text(), "a.feature:5: not rewritten, because one of your own steps" in said) == (before, True)
+    assert code == ExitCode.OK
+
+
+@pytest.mark.parametrize(
+    ("given", "is_named"), [("users are browsing", True), ("data is being saved in the database all the time", False)]
+)
+def test_a_scenario_that_gains_writes_is_named(tmp_path: Path, given: str, is_named: bool) -> None:
+    (tmp_path / "holdfast.yaml").write_text(json.dumps(PROFILE))
+    check = "Then the database accepts new data again within 30 seconds"
+    write_feature(tmp_path, f"Given {given}", "When the leading database crashes", check)
+    said = upgraded(dry_run=True)[1]
+    assert ("features/a.feature:3: holdfast writes test data to the database" in said) is is_named, said
+
+
+def test_a_name_that_selects_other_scenarios_is_named(tmp_path: Path) -> None:
+    commands = [
+        "holdfast test \\\n  --name 'leading database is killed'",
+        "holdfast test --name node",
+        'holdfast test --name "primary database is killed" --name zone',
+        "docker run --name node",
+    ]
+    (tmp_path / "ci.sh").write_text("\n".join(commands))
+    _, lost, gained = re.split(r"(?m)^ci.sh:[23]: .*$", said := upgraded(tmp_path)[1])
+    assert said.count("ci.sh:") == 2
+    assert "no longer selected: features/postgres/failover.feature:" in lost
+    assert "now selected: features/web/without_a_machine.feature:" in gained

@@ -54,7 +54,6 @@ SYSTEM = System(
     "bakery",
     own=Own,
     words={"Loaf": {"rye": 1}, "Subjects": {"the sidecars": "the bakery's"}},
-    former_words={"Loaf": {"dark bread": "rye"}},
     steps=[Path(__file__).with_name("bakery_steps.py")],
     features=Path(__file__).with_name("features"),
 )
@@ -176,7 +175,7 @@ def bakery(tmp_path: Path) -> Path:
     (info := tmp_path / "bakery-1.dist-info").mkdir()
     (info / "METADATA").write_text("Metadata-Version: 2.1\nName: bakery\nVersion: 1\n")
     (info / "entry_points.txt").write_text("[holdfast.systems]\nbakery = bakery:SYSTEM\n")
-    feature(tmp_path / "features" / "bakery", "Then the shelf has rye", "Then there is dark bread")
+    feature(tmp_path / "features" / "bakery", "Then the shelf has rye", "Then there is rye")
     return tmp_path
 
 
@@ -198,7 +197,7 @@ def test_a_package_brings_a_system_with_its_steps_and_features(bakery: Path) -> 
     (profile := bakery / "profile.yaml").write_text(BAKERY_PROFILE)
     ended = python("-m", "behave", "--dry-run", "-f", "plain", "features/bakery", profile=str(profile), path=bakery)
     assert ended.returncode == 0, ended.stdout + ended.stderr
-    assert "Then there is dark bread" in ended.stdout
+    assert "Then there is rye" in ended.stdout
     assert ended.stdout.endswith("All steps are defined.\n")
 
 

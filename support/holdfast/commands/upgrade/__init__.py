@@ -11,12 +11,14 @@ from pathlib import Path
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.paths import shipped_dir, workspace_dir
 from holdfast.base.text import NotUtf8, decode, encode_like
-from holdfast.commands.upgrade import features, profiles
+from holdfast.commands.upgrade import features, profiles, selections
+from holdfast.runner import vocabulary
 
 # Each changes the lines of a file in place, and yields remarks: the line, the text, whether the user has to act.
 _REWRITERS = {".feature": features.rewrite, ".yaml": profiles.rewrite, ".yml": profiles.rewrite}
 
 
+@vocabulary.all_steps_loaded()
 def upgrade(paths: Sequence[Path], echo: Callable[[str], object], *, dry_run: bool) -> int:
     """Upgrade these files and folders, or the whole workspace. Return the exit code USAGE if manual changes remain."""
     for path in paths:
@@ -51,6 +53,9 @@ def upgrade(paths: Sequence[Path], echo: Callable[[str], object], *, dry_run: bo
         except OSError as error:
             echo(f"{shown}: not upgraded: {error.strerror}")
             manual_changes += 1
+    for path in paths or [workspace_dir()]:
+        for remark in selections.find_changed_selections(path):
+            echo(remark)
     outcome = "to rewrite" if dry_run else "rewritten"
     echo(f"{changed} of {len(files)} files {outcome}; {manual_changes} places to change by hand.")
     return ExitCode.USAGE if manual_changes else ExitCode.OK

@@ -4,22 +4,24 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
-from functools import cache
 from pathlib import Path
 from typing import Any
 
+from behave.parser import parse_feature
+
 from holdfast.base.feature_files import UnreadableFeature, read
 from holdfast.base.feature_settings import configured_language
+from holdfast.commands.upgrade.steps import StepRewriter
 from holdfast.migrations.format1 import upgrade_table
-from holdfast.runner.reading.spelling import spelling_variants
-
-_CELL_SEPARATOR = re.compile(r"(?<!\\)\|")
+from holdfast.migrations.steps import store_looked_up_in
+from holdfast.runner import vocabulary
+from holdfast.runner.traffic_plan import plan_of
 
 
 def rewrite(file: Path, lines: list[str]) -> Iterator[tuple[int, str, bool]]:
     """Update a feature's outdated steps, tags and examples in `lines`, in place.
 
-    Yield remarks as (line number, message, whether the user must act).
+    Yield remarks as (line number, message, whether the user must act). Today's steps must be loaded.
     """
     try:
         feature = read(file, configured_language())
@@ -45,66 +47,24 @@ def rewrite(file: Path, lines: list[str]) -> Iterator[tuple[int, str, bool]]:
             if reason := upgrade_table("retired_tags").get(tag):
                 lines[tag.line - 1] = re.sub(rf"@{re.escape(tag)}(?![^\s@]) ?", "", lines[tag.line - 1])
                 yield tag.line, f"@{tag} is removed: {reason}.", False
+        rewriter = StepRewriter(lines, rows, "And" if feature.language == "en" else "")
+        earlier = [step.name for step in getattr(holder, "background_steps", ())]
         for step in getattr(holder, "steps", ()):
-            if not _rewrite_step(step, rows, lines, "And" if feature.language == "en" else step.keyword):
-                yield from _suggest_steps(step)
+            yield from rewriter.rewrite(step, store_looked_up_in(earlier))
+            earlier.append(step.name)
+    yield from _find_added_writes(file, feature, lines)
 
 
-def _rewrite_step(step: Any, rows: list[Any], lines: list[str], conjunction: str) -> bool:
-    """Replace an outdated step in `lines`, and return whether it has an exact replacement.
-
-    If a parameter comes from the Examples `rows`, their cells are updated too.
-    """
-    for values, successors in _matches("sentences", step.name):
-        cells: list[tuple[Any, int, str | None]] = []
-        for placeholder in values.keys() & upgrade_table("words").keys():
-            if column := re.fullmatch("<(.+)>", values[placeholder]):
-                positions = [(row, row.headings.index(column[1])) for row in rows if column[1] in row.headings]
-                cells += [(row, index, _current_value(placeholder, row.cells[index])) for row, index in positions]
-            else:
-                values[placeholder] = _current_value(placeholder, values[placeholder])
-        if None in (*values.values(), *(word for _, _, word in cells)):
-            continue
-        for row, index, word in cells:
-            written = _CELL_SEPARATOR.split(lines[row.line - 1])
-            if written[index + 1].strip() == row.cells[index]:  # else another step has done it
-                written[index + 1] = written[index + 1].replace(row.cells[index], str(word))
-            lines[row.line - 1] = "|".join(written)
-        line = lines[step.line - 1]
-        indent, end = line[: -len(line.lstrip())], line[len(line.rstrip("\r\n")) :]
-        separator = (end or "\n") + f"{indent}{conjunction} "
-        lines[step.line - 1] = (
-            f"{indent}{step.keyword} {separator.join(text.format(**values) for text in successors)}{end}"
-        )
-        return True
-    return False
-
-
-def _suggest_steps(step: Any) -> Iterator[tuple[int, str, bool]]:
-    """Yield a remark that suggests similar steps, if this step was removed without an exact replacement."""
-    for values, (reason, *nearest) in _matches("nearest", step.name):
-        message = f"no exact replacement: {step.name}\n  In this release, {reason}."
-        if nearest:
-            message += " Closest steps:" + "".join(f"\n    {text.format(**values)}" for text in nearest)
-        yield step.line, message, True
-        return
-
-
-def _current_value(placeholder: str, old: str) -> str | None:
-    """Return the current spelling of a step parameter's old value, or None if it has no replacement."""
-    replacements = upgrade_table("words")[placeholder]
-    return str(replacements.get(old, old)) if old in replacements or "*" in replacements else None
-
-
-def _matches(table_name: str, step_text: str) -> Iterator[tuple[dict[str, Any], list[str]]]:
-    """Yield the placeholder values and the replacement of each entry in an upgrade table that matches the step."""
-    spellings = (step_text, *spelling_variants(step_text))
-    for old, new in upgrade_table(table_name).items():
-        if match := next(filter(None, map(_compile_step_pattern(old).fullmatch, spellings)), None):
-            yield match.groupdict(), new
-
-
-@cache
-def _compile_step_pattern(old: str) -> re.Pattern[str]:
-    """Compile a step text with `{placeholders}` into a regular expression with named groups."""
-    return re.compile(re.sub(r"\\\{(\w+)\\\}", r'(?P<\1>[^"]+)', re.escape(old)))
+def _find_added_writes(file: Path, feature: Any, lines: list[str]) -> Iterator[tuple[int, str, bool]]:
+    """Yield a remark for each scenario in which holdfast writes to a store although no Given says so."""
+    rewritten = parse_feature("".join(lines), configured_language(), str(file))
+    for original, scenario in zip(feature.walk_scenarios(), rewritten.walk_scenarios(), strict=True):
+        stores: list[str] = []
+        for profile in vocabulary.registered_scope().chosen_profiles:
+            stores += plan_of(scenario, profile).added_streams
+        if stores:
+            remark = (
+                f"holdfast writes test data to the {' and the '.join(dict.fromkeys(stores))} in this scenario, because "
+                "a step needs writes to judge. Earlier releases did not if every step had an old wording."
+            )
+            yield original.line, remark, False

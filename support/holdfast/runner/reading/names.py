@@ -20,24 +20,25 @@ def extra_patterns(names: Sequence[str], features: Iterable[Any]) -> list[str]:
         scenarios += feature.walk_scenarios()
     selected = [scenario for scenario in scenarios if any(_is_displayed_as(name, scenario) for name in names)]
     if not selected:
-        selected = [scenario for scenario in scenarios if any(_matches(name, _faults_of(scenario)) for name in names)]
+        selected = [scenario for scenario in scenarios if any(matches(name, faults_of(scenario)) for name in names)]
     missed = [scenario for scenario in selected if not any(re.search(name, scenario.name) for name in names)]
     return list(dict.fromkeys(f"^{re.escape(scenario.name)}$" for scenario in missed))
 
 
 def _is_displayed_as(name: str, scenario: Any) -> bool:
     """Return whether a value matches a scenario's name, or is the whole line that `profile check` has for it."""
-    if _matches(name, [name_of(scenario), scenario.name]):
+    if matches(name, [name_of(scenario), scenario.name]):
         return True
     promise_ids, _, step_text = name.strip().partition(": ")
-    return step_text in _faults_of(scenario) and not set(promise_ids.split()).isdisjoint(scenario.effective_tags)
+    return step_text in faults_of(scenario) and not set(promise_ids.split()).isdisjoint(scenario.effective_tags)
 
 
-def _matches(name: str, texts: Iterable[str]) -> bool:
+def matches(name: str, texts: Iterable[str]) -> bool:
+    """Return whether a --name value matches any of these texts, as a substring or as a regular expression."""
     return any(name in text or re.search(name, text) for text in texts)
 
 
-def _faults_of(scenario: Any) -> list[str]:
+def faults_of(scenario: Any) -> list[str]:
     """Return the texts of a disruptive scenario's When steps, or none for a harmless scenario."""
     if not disruption_level_of(set(map(str, scenario.effective_tags))):
         return []

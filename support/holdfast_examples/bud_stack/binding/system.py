@@ -10,7 +10,6 @@ SYSTEM = System(
     own=Own,
     installation=f"{__package__}.installation:BudStack",
     words=f"{__package__}.words:WORDS",
-    former_words=f"{__package__}.words:FORMERLY",
     victims=f"{__package__}.victims:OWN",
     steps=["bud_stack_*steps.py"],
 )

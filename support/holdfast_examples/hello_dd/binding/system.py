@@ -10,7 +10,6 @@ SYSTEM = System(
     own=HelloDDSettings,
     installation=f"{__package__}.installation:HelloDD",
     words=f"{__package__}.words:WORDS",
-    former_words=f"{__package__}.words:FORMERLY",
     victims=f"{__package__}.victims:OWN",
     types="holdfast_examples.common.binding.parameters:TYPES",
     steps=["hello_dd_*steps.py", "sale_steps.py"],

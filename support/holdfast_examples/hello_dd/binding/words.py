@@ -21,13 +21,3 @@ WORDS: Mapping[str, Mapping[str, object] | Iterable[str]] = {
     "MistakenReport": reports.MISTAKES,
     "Staff": health.STAFF,
 }
-
-# Phrases of earlier releases, which still work: parameter type -> former phrase -> current phrase.
-FORMERLY: Mapping[str, Mapping[str, str]] = {
-    "Unusable": {
-        "no number": "no request ID",
-        "a number that is far too long": "an ID that is far too long",
-        "a number that forges a log line": "an ID that forges a log line",
-    },
-    "MistakenReport": {"an unknown kind of figures": "an unknown report type"},
-}

@@ -10,7 +10,6 @@ SYSTEM = System(
     own=JewelryShopSettings,
     installation=f"{__package__}.installation:JewelryShop",
     words=f"{__package__}.words:WORDS",
-    former_words=f"{__package__}.words:FORMERLY",
     victims=f"{__package__}.victims:OWN",
     types=f"{__package__}.parameters:TYPES",
     steps=["jewelry_shop_*steps.py", "sale_steps.py"],

@@ -48,6 +48,3 @@ WORDS: Mapping[str, Mapping[str, object] | Iterable[str]] = {
     "Pretence": {"tries to use the shop as its owner": authentication.impersonate_owner},
     "Credentials": authentication.INVALID_CREDENTIALS,
 }
-
-# Phrases of earlier releases, which still work: parameter type -> former phrase -> current phrase.
-FORMERLY: Mapping[str, Mapping[str, str]] = {"News": _RENAMED_STATES}

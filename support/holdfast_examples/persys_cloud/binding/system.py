@@ -10,7 +10,6 @@ SYSTEM = System(
     own=CloudSettings,
     installation=f"{__package__}.installation:PersysCloud",
     words=f"{__package__}.words:WORDS",
-    former_words=f"{__package__}.words:FORMERLY",
     victims=f"{__package__}.victims:OWN",
     steps=["persys_cloud_*steps.py"],
 )

@@ -10,6 +10,5 @@ SYSTEM = System(
     own=MarketplaceSettings,
     installation=f"{__package__}.installation:Svetu",
     words=f"{__package__}.words:WORDS",
-    former_words=f"{__package__}.words:FORMERLY",
     steps=["svetu_*steps.py"],
 )

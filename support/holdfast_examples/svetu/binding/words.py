@@ -46,19 +46,3 @@ WORDS: Mapping[str, Mapping[str, object] | Iterable[str]] = {
     "Deeds": list(visits.ACTIONS),
     "Stage": rollout.STAGES,
 }
-
-# Parameter type -> former wording -> current wording. A former wording still parses, but is not listed.
-FORMERLY: Mapping[str, Mapping[str, str]] = {
-    "Reason": {
-        "only the seller may change it": "only the seller may change the listing",
-        "the listing cannot be looked up at the moment": "the listing is unavailable at the moment",
-        "nobody can tell at the moment": "the listing is unavailable at the moment",
-        "nobody knows whether it was published": "the monolith does not know whether the listing was published",
-    },
-    "Doing": {
-        "using both sides of the marketplace": "using both the monolith and the listings service",
-    },
-    "Back": {
-        "are served by both sides": "are served by monolith and listings service",
-    },
-}

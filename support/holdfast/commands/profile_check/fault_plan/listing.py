@@ -223,7 +223,7 @@ def _find_step_match(kind: str, step_text: str, file: str) -> Any:
         SimpleNamespace(step_type=kind, name=spelling, filename=file)
         for spelling in (step_text, *spelling_variants(step_text))
     ]
-    if is_user_feature(file) and any(team_may_define(step.name, file) for step in steps):
+    if is_user_feature(file) and any(team_may_define(step.name, file, kind) for step in steps):
         return None
     return next(filter(None, map(registry.find_match, steps)), None)
 

@@ -22,7 +22,7 @@ from holdfast_examples.bud_stack.binding.platform import (
 from holdfast_examples.bud_stack.binding.reasons import NO_SESSION
 from holdfast_examples.bud_stack.binding.records import Person
 from holdfast_examples.common.binding import jwt
-from holdfast_examples.common.binding.mistake_tables import read_mistakes, with_current_wording
+from holdfast_examples.common.binding.mistake_tables import read_mistakes
 from holdfast_examples.common.binding.rejections import InvalidRequest, InvalidRequests
 from holdfast_examples.common.binding.rows import differences
 
@@ -66,13 +66,6 @@ def former_customer(system: Platform) -> Person:
     return customer
 
 
-# Table cell of release 15a9604 -> today's.
-_FORMERLY = {
-    "a customer who wants to be an administrator": "a customer's account at the administrators' log-in",
-    "one that somebody else has signed": "a forged signature",
-    "one that nobody has signed": "no signature",
-    "one whose end was changed": "an altered expiry time",
-}
 _INVALID_LOGINS: Mapping[str, Callable[[Platform], HttpRequest]] = {
     "a wrong password": lambda system: system.login_request(system.customer, password=new_password()),
     "an unknown address": lambda system: system.login_request(system.new_visitor()),
@@ -86,10 +79,7 @@ _INVALID_LOGINS: Mapping[str, Callable[[Platform], HttpRequest]] = {
 def send_invalid_logins(world: World, table: Any) -> InvalidRequests:
     """Send one invalid login for each mistake in the step's table."""
     system = platform_of(world)
-    requests = {
-        name: _INVALID_LOGINS[name](system)
-        for name in read_mistakes(with_current_wording(table, _FORMERLY), _INVALID_LOGINS)
-    }
+    requests = {name: _INVALID_LOGINS[name](system) for name in read_mistakes(table, _INVALID_LOGINS)}
     changes = stored.watch(system)
     responses = system.send_all(list(requests.values()), 1)
     checks.register_valid_request(
@@ -122,7 +112,7 @@ def _send_invalid_tokens(
     genuine = system.log_in(system.customer)[token_kind]
     changes = stored.watch_accounts(system)
     attempts = []
-    for name in read_mistakes(with_current_wording(table, _FORMERLY), _INVALID_TOKENS):
+    for name in read_mistakes(table, _INVALID_TOKENS):
         invalid_token = _INVALID_TOKENS[name](system, genuine)
         for response in system.send_all(build_requests(system, invalid_token), 1):
             attempts.append(InvalidRequest(name, response, f"{FORGERY_ACCEPTED}: {name}"))

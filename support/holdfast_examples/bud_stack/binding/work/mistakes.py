@@ -15,7 +15,7 @@ from holdfast_examples.bud_stack.binding.platform import Platform, platform_of
 from holdfast_examples.bud_stack.binding.records import Workflow
 from holdfast_examples.bud_stack.binding.work import disruptions, forms, orders, progress, targets
 from holdfast_examples.common.binding.capabilities import require_capabilities
-from holdfast_examples.common.binding.mistake_tables import read_mistakes, with_current_wording
+from holdfast_examples.common.binding.mistake_tables import read_mistakes
 from holdfast_examples.common.binding.rejections import InvalidRequest, InvalidRequests
 
 ACCEPTED = "invalid input was accepted"
@@ -66,19 +66,6 @@ _MODEL_MISTAKES: Mapping[str, Mistake] = {
         "step_number",
     ),
 }
-# Former table cell -> current one.
-_FORMERLY = {
-    "answers that are too long": "an expected answer length over the limit",
-    "questions of a negative length": "an expected question length below zero",
-    "a first word after more than a minute": "a speed target of over a minute until the first word",
-    "more than 1000 words a second": "a speed target of over 1000 words a second",
-    "an answer after more than ten minutes": "a speed target of over ten minutes for a whole answer",
-    "a cluster that is away": "a cluster that is not available",
-    "an access file that cannot be read": "a kubeconfig that cannot be read",
-    "an empty access file": "an empty kubeconfig",
-    "an access file that names no cluster": "a kubeconfig that names no cluster",
-    "an access file that names no user": "a kubeconfig that names no user",
-}
 
 
 def _valid_kubeconfig() -> str:
@@ -114,10 +101,7 @@ def _send_invalid_steps(
     system: Platform, workflow: Workflow, mistakes: Mapping[str, Mistake], table: Any, valid_request: HttpRequest
 ) -> InvalidRequests:
     """Send the invalid form step for each mistake in the table. Keep `valid_request` for a later step to send."""
-    requests = {
-        name: mistakes[name][0](system, workflow)
-        for name in read_mistakes(with_current_wording(table, _FORMERLY), mistakes)
-    }
+    requests = {name: mistakes[name][0](system, workflow) for name in read_mistakes(table, mistakes)}
     changes = stored.watch(system)
     responses = system.send_all(list(requests.values()), 1)
     attempts = [

@@ -14,7 +14,7 @@ from holdfast import HttpRequest, HttpResponse, Unknown, World, expect, format_v
 from holdfast.plugin.checks import HttpResponses
 from holdfast_examples.common.binding import jwt, telemetry
 from holdfast_examples.common.binding.capabilities import require_capabilities
-from holdfast_examples.common.binding.mistake_tables import read_mistakes, with_current_wording
+from holdfast_examples.common.binding.mistake_tables import read_mistakes
 from holdfast_examples.common.binding.rejections import InvalidRequests
 from holdfast_examples.common.binding.responses import has_http_status
 from holdfast_examples.common.binding.waiting import wait_until
@@ -205,18 +205,11 @@ _CALLBACK_MISTAKES: Mapping[str, tuple[Callable[[World, Mapping[str, str]], Mapp
     "an expired ticket": (_wait_for_state_expiry, "bad_state"),
     "a wrong code": (lambda _, query: {**query, "code": secrets.token_hex(10)}, "bad_code"),  # as long as GitHub's
 }
-# Wording of a table cell in release 15a9604 -> current wording.
-_FORMER_CELLS = {
-    "a state that has expired": "an expired ticket",
-    "an unknown state": "an unknown ticket",
-    "no state": "no ticket",
-    "a state that was used": "a ticket that was used before",
-}
 
 
 def send_invalid_callbacks(world: World, table: Any) -> InvalidRequests:
     """Send one invalid OAuth callback for each mistake in the step's table, and then a valid one."""
-    cloud, names = cloud_of(world), read_mistakes(with_current_wording(table, _FORMER_CELLS), _CALLBACK_MISTAKES)
+    cloud, names = cloud_of(world), read_mistakes(table, _CALLBACK_MISTAKES)
     requests = []
     for name in names:
         make_invalid, _ = _CALLBACK_MISTAKES[name]

@@ -18,7 +18,7 @@ from typing import Any
 
 from holdfast import Pod, Unknown, World, expect
 from holdfast_examples.common.binding.capabilities import require_capabilities
-from holdfast_examples.common.binding.mistake_tables import read_mistakes, with_current_wording
+from holdfast_examples.common.binding.mistake_tables import read_mistakes
 from holdfast_examples.common.binding.rejections import InvalidRequests
 from holdfast_examples.common.binding.responses import has_http_status
 from holdfast_examples.common.binding.waiting import wait_until
@@ -165,13 +165,6 @@ _FORGERIES: Mapping[str, tuple[Callable[[UnsignedMessage], EndpointRequest], str
     "a signature made for another receiver": (lambda message: message.signed(addressee="another"), "auth_signature"),
     "the name of another server": (lambda message: message.signed(sender=f"{message.sender}-x"), "auth_sender"),
 }
-# Wording of a table cell in release 15a9604 -> current wording.
-_FORMER_CELLS = {
-    "the signature of another content": "a signature made for other content",
-    "the signature of another page": "a signature made for another address",
-    "the signature of another method": "a signature made for reading, not for sending",
-    "the signature for another addressee": "a signature made for another receiver",
-}
 
 
 def _forgery_sender(
@@ -182,7 +175,7 @@ def _forgery_sender(
     def send_forgeries(world: World, table: Any) -> InvalidRequests:
         """Send one forged message for each mistake in the step's table, and then a valid one."""
         cloud = cloud_of(world)
-        mistakes = read_mistakes(with_current_wording(table, _FORMER_CELLS), _FORGERIES)
+        mistakes = read_mistakes(table, _FORGERIES)
         valid = make_message(cloud)
         to_forge = [make_message(cloud) for _ in mistakes]
 

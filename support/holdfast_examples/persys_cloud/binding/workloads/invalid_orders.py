@@ -11,7 +11,7 @@ from typing import Any
 
 from holdfast import HttpResponse, Unknown, World
 from holdfast.plugin.traffic import Attempt, HttpProbe, ProbePlan
-from holdfast_examples.common.binding.mistake_tables import read_mistakes, with_current_wording
+from holdfast_examples.common.binding.mistake_tables import read_mistakes
 from holdfast_examples.common.binding.rejections import InvalidRequests
 from holdfast_examples.persys_cloud.binding import reporting
 from holdfast_examples.persys_cloud.binding.access.rejected_requests import (
@@ -50,13 +50,6 @@ MISTAKES: Mapping[str, tuple[str, Callable[[Body], object]]] = {
     "a privileged container": ("compose", _with_privileged_service),
     "an order that is too long": ("body", lambda body: body | {"command": ["x" * 300_000]}),  # 256 KiB are allowed
 }
-# Former table cell -> current one.
-_FORMERLY = {
-    "a text that ends in the middle": "an order that is cut off in the middle",
-    "an impossible size": "a memory size below zero",
-    "services that demand all rights": "a privileged container",
-    "a text that is too long": "an order that is too long",
-}
 # URLs, IP addresses, file paths and stack traces.
 _INTERNAL_DETAILS = re.compile(r"://|\d+\.\d+\.\d+\.\d+|(?<!\w)/\w+/|\.py\b|Traceback|\w(?:Error|Exception)\b")
 _VALID_RATE, _INVALID_RATE = 5.0, 20.0  # requests per second, as promised
@@ -81,7 +74,7 @@ def send_invalid_orders(world: World, table: Any) -> InvalidRequests:
 
     They are sent one at a time, or each response time would include the TLS handshakes of all the others.
     """
-    cloud, names = cloud_of(world), read_mistakes(with_current_wording(table, _FORMERLY), MISTAKES)
+    cloud, names = cloud_of(world), read_mistakes(table, MISTAKES)
     bodies = [kinds.order_body(cloud) for _ in names]
     requests = []
     for name, body in zip(names, bodies, strict=True):
