@@ -3,8 +3,8 @@
 Most have the form "<victim> <what happens>". A `Victim` maps the second part to the function that injects the fault.
 The victims are defined in these files below `support/holdfast/`, and `holdfast steps` lists them all:
 
-    "the leading database", and members of any store    failover/failures.py
-    "an instance of the website", "this machine"        checks/victims.py
+    "the primary database", and members of any store    failover/failures.py
+    "a pod of the website", "this node"        checks/victims.py
     "the next call to the ..."                          checks/calls/proxy_faults.py
     those of one technology                             `victims` of its `Kind`, in stores/
 
@@ -81,7 +81,7 @@ def calls_can_be_disturbed(context: BehaveContext, service: str) -> None:
 @when("{victim:Victim} {loss:Loss}", hits=hits_of_step_arguments)
 def victim_is_lost(context: BehaveContext, victim: Victim, loss: str) -> None:
     """Inject a one-time fault, such as a crash. The same step gives a node its power back, or withdraws a release."""
-    # "the leading database is killed without warning" calls `lose_leader` in failover/failures.py with PodLoss.KILL.
+    # "the primary database is killed without warning" calls `lose_leader` in failover/failures.py with PodLoss.KILL.
     victim.inject_one_off(context.world, loss)
 
 

@@ -74,7 +74,7 @@ def customers_are_served_throughout(context: BehaveContext, limit: Duration) -> 
 def there_was_one_at_most(context: BehaveContext, role: str) -> None:
     """No two members have had this role at the same time since the failure."""
     role_holders = split_brain.collect_signs(context.world, role)
-    headline = f"There was more than one {role.replace('leading', 'primary')} at the same time"
+    headline = f"There was more than one {role} at the same time"
     expect(role_holders, split_brain.show_no_split_brain(), headline)
 
 

@@ -14,7 +14,7 @@ Feature: Health and monitoring
 
     @JS-1001 @disruptive @needs.instance_access @id.97
     Scenario Outline: When the <part> does not answer, every status page says so
-      When every pod of the <part> stops answering for 20 seconds
+      When every pod of the <part> hangs for 20 seconds
       Then every status page says within 6 seconds that the <part> is unavailable
       And every status page says within 30 seconds that everything works again
 

@@ -47,7 +47,7 @@ Feature: Baskets and sign-ins survive the loss of a cache server
     @JS-607 @disruptive @id.152
     Scenario: Without its replicas the cache soon refuses writes
       Given data is being saved in the cache all the time
-      When every replica of the cache stops answering for 10 seconds
+      When every replica of the cache hangs for 10 seconds
       Then the cache refuses writes within 5 seconds
       And the cache accepts writes again within 30 seconds
 
@@ -64,7 +64,7 @@ Feature: Baskets and sign-ins survive the loss of a cache server
     @JS-603 @JS-605 @critical @disruptive @id.154
     Scenario: Sales continue while another cache server takes over
       Given customers are buying
-      When the primary cache server stops answering for 20 seconds
+      When the primary cache server hangs for 20 seconds
       Then a new primary cache server is elected within 10 seconds
       And the cache is healthy again within 60 seconds
       And no requests fail
@@ -74,7 +74,7 @@ Feature: Baskets and sign-ins survive the loss of a cache server
     @JS-605 @disruptive @id.155
     Scenario: Sales continue while the whole cache is down
       Given customers are buying
-      When every cache server stops answering for 20 seconds
+      When every cache server hangs for 20 seconds
       Then no requests fail
       And 95 % of the served customers waited at most 2 seconds
       And no pod of the application was taken out of service
@@ -82,12 +82,12 @@ Feature: Baskets and sign-ins survive the loss of a cache server
     @JS-606 @disruptive @id.156
     Scenario: Nobody has to sign in again when the primary cache server does not answer
       Given the owner of "Goldregen" is signed in on the website
-      When the primary cache server stops answering for 30 seconds
+      When the primary cache server hangs for 30 seconds
       Then the owner is recognised within 12 seconds
       And the sign-in is still there
 
     @JS-608 @disruptive @id.157
     Scenario: Background jobs are finished exactly once when the primary cache server does not answer
       Given the owner of "Goldregen" keeps ordering valuations of the stock
-      When the primary cache server stops answering for 20 seconds
+      When the primary cache server hangs for 20 seconds
       Then every accepted valuation is finished exactly once within 45 seconds

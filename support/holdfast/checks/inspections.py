@@ -39,7 +39,7 @@ _READERS: Mapping[str, Callable[[Installation], object]] = {
     "the rules of the automatic scaling": autoscaler.read_rules,
     "the settings and passwords": configuration.read_configuration,
     "the settings and passwords in use": in_use.read_running_configuration,
-    "the processor and memory figures": usage.read,
+    "the CPU and memory metrics": usage.read,
 }
 
 

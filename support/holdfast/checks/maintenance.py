@@ -32,7 +32,7 @@ from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.store_workload import StoreWorkload
 from holdfast.scenario.world import World
 
-EMPTIED = "is emptied for maintenance"
+_DRAINED = "is drained"
 MAX_CORDON_S = 480.0  # the five minutes that are promised for the drain, plus time to judge it
 _TERMINATION_WAIT_S = 300.0  # how long terminating pods may take before the next step begins
 _REFUSED_EVICTION_WAIT_S = 60.0  # an operator may refuse an eviction until it has moved its primary
@@ -218,23 +218,20 @@ def victims(nouns: Iterable[str]) -> list[Victim]:
     """Return the drain targets that steps can name: a website's node, and that of each store's primary or member."""
 
     def drain_target(name: str, action: VictimAction, whom: Whom, select: WorkloadSelector) -> Victim:
-        return Victim(name, {EMPTIED: action.hitting(Hit(means.DRAIN, whom, select, MAX_CORDON_S))})
+        return Victim(name, {_DRAINED: action.hitting(Hit(means.DRAIN, whom, select, MAX_CORDON_S))})
 
     targets = [
         drain_target(
-            "a machine with an instance of the website",
+            "a node with a pod of the website",
             incident_action(drain_website_node),
             Whom.NODE_OF_WEBSITE,
             website,
         )
     ]
     for noun in nouns:
-        leading, any_member = (f"the machine of {which} {member_of(noun)}" for which in ("the leading", "one"))
+        primary, any_member = (f"the node of {which} {member_of(noun)}" for which in ("the primary", "one"))
         targets += [
-            drain_target(leading, incident_action(drain_primary_node, noun), Whom.NODE_OF_PRIMARY, store(noun)),
-            replace(
-                drain_target(any_member, incident_action(drain_member_node, noun), Whom.NODE_OF_MEMBER, store(noun)),
-                yields=True,
-            ),
+            drain_target(primary, incident_action(drain_primary_node, noun), Whom.NODE_OF_PRIMARY, store(noun)),
+            drain_target(any_member, incident_action(drain_member_node, noun), Whom.NODE_OF_MEMBER, store(noun)),
         ]
     return targets

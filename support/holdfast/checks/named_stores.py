@@ -1,4 +1,4 @@
-"""Fault targets that include a store's name in the profile, such as 'the leading database "orders"'."""
+"""Fault targets that include a store's name in the profile, such as 'the primary database "orders"'."""
 
 from __future__ import annotations
 
@@ -51,7 +51,6 @@ def _with_name(victim: Victim, noun: str, name: str) -> Victim:
         losses={text: in_named_store(action) for text, action in victim.losses.items()},
         troubles={text: in_named_store(action) for text, action in victim.troubles.items()},
         aim=in_named_store(victim.aim) if victim.aim else None,
-        yields=True,
         store_noun=noun,
         store_name=name,
     )

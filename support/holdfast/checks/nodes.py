@@ -158,7 +158,7 @@ def _prepare_node_with_website(world: World) -> None:
 
 @dataclass(frozen=True, slots=True)
 class _PlannedNode:
-    """Which node "this machine" will refer to, as far as that is known before the scenario runs."""
+    """Which node "this node" will refer to, as far as that is known before the scenario runs."""
 
     whom: Whom = Whom.NODE
     of: WorkloadSelector = all_workloads
@@ -203,9 +203,9 @@ def hits_of_power_cut(world: World) -> Hits:
 
 # Maps a step's phrase for what the target node must run to the action that arranges it.
 NODE_PREPARATIONS: Mapping[str, Callable[[World], None]] = {
-    "the leading database": VictimAction(failures.move_primary_off_control_plane, hits=_plan_primary_node),
-    "an instance of every part": VictimAction(_prepare_node_with_every_workload, hits=_plan_node_with_every_workload),
-    "an instance of the website": VictimAction(_prepare_node_with_website, hits=_plan_website_node),
+    "the primary database": VictimAction(failures.move_primary_off_control_plane, hits=_plan_primary_node),
+    "a pod of every part": VictimAction(_prepare_node_with_every_workload, hits=_plan_node_with_every_workload),
+    "a pod of the website": VictimAction(_prepare_node_with_website, hits=_plan_website_node),
 }
 
 

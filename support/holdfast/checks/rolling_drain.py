@@ -303,6 +303,4 @@ def assert_served_throughout(world: World, limit: float) -> None:
 
 
 _EACH_DRAIN = Hit(means.DRAIN, Whom.WORKER_NODES, all_workloads, maintenance.MAX_CORDON_S)
-VICTIM = Victim(
-    "each worker node", {"is drained in turn": incident_action(drain_in_turn).hitting(_EACH_DRAIN)}, yields=True
-)
+VICTIM = Victim("each worker node", {"is drained in turn": incident_action(drain_in_turn).hitting(_EACH_DRAIN)})

@@ -26,6 +26,7 @@ from holdfast.scenario.injection.hits import Hit, Whom, WorkloadSelector, all_wo
 from holdfast.scenario.injection.injector import injector
 from holdfast.scenario.injection.victim import (
     CRASHES,
+    HANGS,
     KILLED_WITHOUT_WARNING,
     POD_LOSSES,
     RESTARTED,
@@ -36,13 +37,14 @@ from holdfast.scenario.injection.victim import (
     run,
     stored_action,
 )
+from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import Pod, PodLoss, Workload, simultaneous_loss
 from holdfast.scenario.world import World
 
-_STOPPED, _SILENT = "is stopped", "stops answering"
+_STOPPED = "is stopped"
 
 
-def generic_victims(workloads: Iterable[str], nouns: Iterable[str] = (DATABASE, CACHE)) -> list[Victim]:
+def generic_victims(workloads: Iterable[str], nouns: Sequence[str] = (DATABASE, CACHE)) -> list[Victim]:
     """Return the fault targets for a system with these workloads and kinds of store (`nouns`)."""
     names = list(workloads)
     victims = [*_APPLICATION, *_NODES]
@@ -52,8 +54,17 @@ def generic_victims(workloads: Iterable[str], nouns: Iterable[str] = (DATABASE, 
     victims.extend(_disk_victim(name) for name in names)
     victims.extend(maintenance.victims(nouns))
     victims.append(rolling_drain.VICTIM)
+    if CACHE in nouns:
+        victims.append(Victim("a Sentinel", troubles={_STOPPED: _fault_action(means.STOP_ONE, Whom.ONE, _sentinels)}))
     victims.extend(_WEBSITE)  # last, so that it overrides a workload that is also called "website"
     return victims
+
+
+def _sentinels(system: Installation) -> Sequence[str]:
+    cache = system.store(CACHE)
+    if names := list(cache.entry.companions(cache.name)):
+        return names
+    raise Unknown(f'the profile names no Sentinel for "{cache.name}": add `sentinel` to it')
 
 
 def _one_pod_victim(
@@ -62,7 +73,7 @@ def _one_pod_victim(
     backend: str | WorkloadSelector,
     extra_timed_faults: Mapping[str, VictimAction],
 ) -> Victim:
-    """Define the fault target that steps call "an instance of the <name>".
+    """Define the fault target that steps call "a pod of the <name>".
 
     A kill or a restart hits one pod of each of the `workloads`. Any other fault hits one pod of the `backend`.
     """
@@ -73,17 +84,17 @@ def _one_pod_victim(
         SHUT_DOWN: _fault_action(means.DELETE, Whom.ONE, workloads),
         RESTARTED: _fault_action(means.DELETE, Whom.ONE, workloads),
         CRASHES: _fault_action(means.CRASH, Whom.ONE, backend),
-        "hangs": stored_action(hang_pod, hang).hitting(hang),
+        HANGS: stored_action(hang_pod, hang).hitting(hang),
         "runs out of memory": run(pressure.exhaust_memory, out_of_memory).hitting(out_of_memory),
     }
     timed_faults = {
         **extra_timed_faults,
-        _SILENT: _fault_action(means.FREEZE, Whom.ONE, backend),
+        HANGS: _fault_action(means.FREEZE, Whom.ONE, backend),
         "is starved of CPU": _fault_action(means.STARVE, Whom.ONE, backend),
     }
     network_fault = _fault_action(means.DROP, Whom.ONE, backend)
     return Victim(
-        f"an instance of the {name}",
+        f"a pod of the {name}",
         one_off_faults,
         timed_faults,
         network_fault,
@@ -91,7 +102,7 @@ def _one_pod_victim(
 
 
 def _all_pods_victim(name: str, workloads: str | WorkloadSelector, backend: str | WorkloadSelector) -> Victim:
-    """Define the fault target that steps call "every instance of the <name>".
+    """Define the fault target that steps call "every pod of the <name>".
 
     A network fault hits the pods of the `backend`. Any other fault hits all pods of the `workloads`.
     """
@@ -100,17 +111,17 @@ def _all_pods_victim(name: str, workloads: str | WorkloadSelector, backend: str 
         hit = Hit(loss.means, Whom.ALL, workloads)
         one_off_faults[text] = run(lose_all_pods, hit).hitting(hit)
     timed_faults = {
-        _SILENT: _fault_action(means.FREEZE, Whom.ALL, workloads),
+        HANGS: _fault_action(means.FREEZE, Whom.ALL, workloads),
         _STOPPED: _fault_action(means.SCALE_DOWN, Whom.ALL, workloads),
     }
     network_fault = _fault_action(means.DROP, Whom.ALL, backend)
-    return Victim(f"every instance of the {name}", one_off_faults, timed_faults, network_fault)
+    return Victim(f"every pod of the {name}", one_off_faults, timed_faults, network_fault)
 
 
 def _disk_victim(workload: str) -> Victim:
-    """Define the fault target "the disk of an instance of the <workload>", which can be filled up."""
+    """Define the fault target "the disk of a pod of the <workload>", which can be filled up."""
     return Victim(
-        f"the disk of an instance of the {workload}",
+        f"the disk of a pod of the {workload}",
         troubles={"is full": _fault_action(means.FILL, Whom.ONE, workload)},
     )
 
@@ -209,7 +220,7 @@ _SCALE_TOO_HIGH = stored_action(manual_scaling.scale_out_of_bounds, WrongSize.TO
 _APPLICATION = [
     Victim(
         "the application",
-        {"is set to one instance too few": _SCALE_TOO_LOW, "is set to one instance too many": _SCALE_TOO_HIGH},
+        {"is set to one pod too few": _SCALE_TOO_LOW, "is set to one pod too many": _SCALE_TOO_HIGH},
         aim=_fault_action(means.DROP, Whom.ALL, application),
     ),
     Victim("the release", {"is withdrawn": run(rollout.roll_back_release).hitting()}),
@@ -219,10 +230,10 @@ _WEBSITE = [
     Victim(
         "the database or cache that it uses",
         {CRASHES: run(dependencies.crash).hitting(dependencies.declare_crash())},
-        {"is silent": run(silence.cut_off_from_store).hitting(silence.SILENCE)},
+        {"does not respond": run(silence.cut_off_from_store).hitting(silence.SILENCE)},
     ),
-    Victim("the name service", troubles={"is silent": run(silence.cut_off_from_dns).hitting(silence.SILENCE)}),
-    Victim("a zone with an instance of the website", troubles={"is cut off from the network": _ZONE_LOST}),
+    Victim("DNS", troubles={"does not respond": run(silence.cut_off_from_dns).hitting(silence.SILENCE)}),
+    Victim("a zone with a pod of the website", troubles={"is cut off from the network": _ZONE_LOST}),
     _one_pod_victim(WEBSITE, website, application, {}),
     _all_pods_victim(WEBSITE, website, application),
 ]
@@ -232,7 +243,7 @@ _BLACKOUT = incident_action(cold_start.cut_all_power).hitting(
 _POWER_CUT = replace(incident_action(nodes.cut_power), hits=nodes.hits_of_power_cut)
 _KILL_ALL_PODS = incident_action(cold_start.delete_everything).hitting(Hit(means.KILL, Whom.ALL, all_workloads))
 _NODES = [
-    Victim("this machine", {"loses its power": _POWER_CUT, "gets its power back": run(restore_power).hitting()}),
-    Victim("every machine", troubles={"is without power": _BLACKOUT}),
+    Victim("this node", {"loses its power": _POWER_CUT, "gets its power back": run(restore_power).hitting()}),
+    Victim("every node", troubles={"is without power": _BLACKOUT}),
     Victim("every part of the system", {KILLED_WITHOUT_WARNING: _KILL_ALL_PODS}),
 ]

@@ -93,7 +93,7 @@ class StepOverview(StepCatalogue):
                 uses.append((step.step_type, step.name))
         if not uses and topic_of(definition) == _OWN_TOPIC:
             uses = [(definition.step_type, with_sample_values(definition.pattern))]
-        return [ExampleStep(definition, step_type, text, text) for step_type, text in uses]
+        return [ExampleStep(definition, step_type, text) for step_type, text in uses]
 
 
 def topic_of(definition: Any) -> str:
@@ -119,7 +119,7 @@ def _explain_matches(examples: Sequence[ExampleStep], search_text: str) -> list[
     """Return a step's explanation and those of its examples that match a search, or nothing if none does."""
     definition = examples[0].definition
     explanation = (inspect.getdoc(definition.func) or "").partition("\n")[0]
-    matching = [example for example in examples if _mentions(f"{example.text} {example.meaning}", search_text)]
+    matching = [example for example in examples if _mentions(example.text, search_text)]
     if not matching and _mentions(f"{topic_of(definition)} {explanation}", search_text):
         matching = list(examples)
     lines = list(dict.fromkeys(map(_as_line, matching)))

@@ -2,7 +2,7 @@
 
 To follow a scenario, read these in order:
 
-    failures.py         maps words such as "the leading database" to a fault, and injects it
+    failures.py         maps words such as "the primary database" to a fault, and injects it
     failover.py         runs the checks before the fault, and judges the downtime
     ledger.py           reads the confirmed writes back
 

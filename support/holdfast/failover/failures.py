@@ -33,6 +33,7 @@ from holdfast.scenario.injection.hits import Hit, Whom
 from holdfast.scenario.injection.injector import affected_by_loss_of, injector
 from holdfast.scenario.injection.lost_nodes import node_loss_fault
 from holdfast.scenario.injection.victim import (
+    HANGS,
     POD_LOSSES,
     RESTARTED,
     SHUT_DOWN,
@@ -68,7 +69,7 @@ class ReplicaRole(FaultChoice):
 
 
 def victims(noun: str) -> list[Victim]:
-    """Return the fault targets that Gherkin steps can name for a kind of store, such as "the leading database"."""
+    """Return the fault targets that Gherkin steps can name for a kind of store, such as "the primary database"."""
     targets = [
         _primary_victim(noun),
         _primary_disk_victim(noun),
@@ -93,14 +94,14 @@ def _members_victim(name: str, noun: str, whom: Whom, lose: VictimAction, hang: 
     for text, loss in POD_LOSSES.items():
         action = replace(lose, arguments=(*lose.arguments, loss))
         losses[text] = action.hitting(_declare_store_fault(noun, loss.means, whom))
-    troubles = {_freeze_step_text(noun): hang.hitting(_declare_store_fault(noun, means.FREEZE, whom))}
+    troubles = {HANGS: hang.hitting(_declare_store_fault(noun, means.FREEZE, whom))}
     return Victim(name, losses, troubles)
 
 
 def _primary_victim(noun: str) -> Victim:
-    """Return the fault target "the leading database" (the primary), with the faults that it supports."""
+    """Return the fault target "the primary database", with the faults that it supports."""
     victim = _members_victim(
-        f"the leading {member_of(noun)}",
+        f"the primary {member_of(noun)}",
         noun,
         Whom.PRIMARY,
         lose=incident_action(lose_leader, noun),
@@ -108,7 +109,7 @@ def _primary_victim(noun: str) -> Victim:
     )
     losses = dict(victim.losses)
     if noun != CACHE:
-        losses["hands over to a copy"] = incident_action(request_switchover, noun).hitting(
+        losses["hands over to a replica"] = incident_action(request_switchover, noun).hitting(
             _declare_store_fault(noun, means.SWITCHOVER, Whom.PRIMARY)
         )
     aim = incident_action(disturb_leader, noun).hitting(_declare_store_fault(noun, means.DROP, Whom.PRIMARY))
@@ -116,13 +117,13 @@ def _primary_victim(noun: str) -> Victim:
 
 
 def _primary_disk_victim(noun: str) -> Victim:
-    """Return the fault target "the disk of the leading database". Its only fault fills the primary's volume."""
+    """Return the fault target "the disk of the primary database". Its only fault fills the primary's volume."""
     filled = incident_action(fill_volume, noun).hitting(_declare_store_fault(noun, means.FILL, Whom.PRIMARY))
-    return Victim(f"the disk of the leading {member_of(noun)}", troubles={"is full": filled})
+    return Victim(f"the disk of the primary {member_of(noun)}", troubles={"is full": filled})
 
 
 def _primary_node_victim(noun: str) -> Victim:
-    """Return the fault target "the machine of the leading database": the primary's node, to power off or isolate."""
+    """Return the fault target "the node of the primary database": the primary's node, to power off or isolate."""
     powered_off = incident_action(power_off_primary_node, noun).hitting(
         _declare_store_fault(noun, means.POWER, Whom.NODE_OF_PRIMARY, NODE_BACK_S)
     )
@@ -130,28 +131,28 @@ def _primary_node_victim(noun: str) -> Victim:
         _declare_store_fault(noun, means.CUT_NODE, Whom.NODE_OF_PRIMARY)
     )
     return Victim(
-        f"the machine of the leading {member_of(noun)}",
+        f"the node of the primary {member_of(noun)}",
         losses={"loses its power": powered_off},
         troubles={"is cut off from the network": partitioned},
     )
 
 
 def _one_replica_victim(noun: str) -> Victim:
-    """Return the fault target "one copy of the database": the synchronous replica, or else the first by name."""
+    """Return the fault target "a replica of the database": the synchronous replica, or else the first by name."""
     victim = _members_victim(
-        f"one copy of the {noun}",
+        f"a replica of the {noun}",
         noun,
         Whom.REPLICA,
         lose=incident_action(lose_replicas, noun, Whom.REPLICA),
         hang=incident_action(freeze_follower, noun, ReplicaRole.SYNCHRONOUS),
     )
-    return replace(victim, yields=True, why_not_in_store=_why_no_replica)
+    return replace(victim, why_not_in_store=_why_no_replica)
 
 
 def _all_replicas_victim(noun: str) -> Victim:
-    """Return the fault target "every copy of the database", whose faults affect all replicas at once."""
+    """Return the fault target "every replica of the database", whose faults affect all replicas at once."""
     return _members_victim(
-        f"every copy of the {noun}",
+        f"every replica of the {noun}",
         noun,
         Whom.REPLICAS,
         lose=incident_action(lose_replicas, noun, Whom.REPLICAS),
@@ -182,7 +183,7 @@ def _any_member_victim(noun: str) -> Victim:
         hang=incident_action(freeze_members, noun, Whom.ONE),
     )
     aim = incident_action(disturb_member, noun).hitting(_declare_store_fault(noun, means.DROP, Whom.ONE))
-    return replace(victim, aim=aim, yields=True)
+    return replace(victim, aim=aim)
 
 
 def _single_member_victim(noun: str) -> Victim:
@@ -194,7 +195,7 @@ def _single_member_victim(noun: str) -> Victim:
         lose=run(lose_only_member, noun),
         hang=run(freeze_only_member, noun),
     )
-    return replace(victim, yields=noun == CACHE, why_not_in_store=_why_not_single)
+    return replace(victim, why_not_in_store=_why_not_single)
 
 
 def _why_no_replica(name: str, entry: StoreSection, fault_text: str) -> str:
@@ -215,13 +216,13 @@ def _why_not_single(name: str, entry: StoreSection, fault_text: str) -> str:
 
 
 def _new_primary_victim(noun: str) -> Victim:
-    """Return the fault target "the new leading database": the primary that took over after a first fault."""
+    """Return the fault target "the new primary database": the primary that took over after a first fault."""
 
     def lose(loss: PodLoss) -> VictimAction:
         return stored_action(lose_successor, loss).hitting(_declare_store_fault(noun, loss.means, Whom.SUCCESSOR))
 
     return Victim(
-        f"the new leading {member_of(noun)}",
+        f"the new primary {member_of(noun)}",
         losses={"crashes": lose(PodLoss.CRASH), "is killed without warning": lose(PodLoss.KILL)},
     )
 
@@ -229,7 +230,7 @@ def _new_primary_victim(noun: str) -> Victim:
 def _single_replica_victims(noun: str) -> list[Victim]:
     """Return the Gherkin fault targets for freezing one replica.
 
-    The synchronous replica is "the first copy of the database", and another is "the second copy of the database".
+    The synchronous replica is "the first replica of the database", and another is "the second replica of the database".
     """
 
     def frozen(role: ReplicaRole) -> VictimAction:
@@ -238,14 +239,9 @@ def _single_replica_victims(noun: str) -> list[Victim]:
         )
 
     return [
-        Victim(f"the first copy of the {noun}", troubles={_freeze_step_text(noun): frozen(ReplicaRole.SYNCHRONOUS)}),
-        Victim(f"the second copy of the {noun}", troubles={_freeze_step_text(noun): frozen(ReplicaRole.OTHER)}),
+        Victim(f"the first replica of the {noun}", troubles={HANGS: frozen(ReplicaRole.SYNCHRONOUS)}),
+        Victim(f"the second replica of the {noun}", troubles={HANGS: frozen(ReplicaRole.OTHER)}),
     ]
-
-
-def _freeze_step_text(noun: str) -> str:
-    """Return the step text for freezing this kind of store: "freezes", or "stops answering" for a cache."""
-    return "stops answering" if noun == CACHE else "freezes"
 
 
 def _declare_store_fault(noun: str, fault_means: Means, whom: Whom, seconds: float = 0.0) -> Hit:

@@ -31,11 +31,11 @@ class SplitBrainSigns:
 
 
 def collect_signs(world: World, role: str) -> SplitBrainSigns:
-    """Collect evidence that two members held a role, such as "leading database", at once.
+    """Collect evidence that two members held a role, such as "primary database", at once.
 
     Raise Unknown if too little was observed.
     """
-    nouns_by_role = {f"leading {member_of(noun)}": noun for noun in world.installation.profile.nouns}
+    nouns_by_role = {f"primary {member_of(noun)}": noun for noun in world.installation.profile.nouns}
     if role not in nouns_by_role:
         raise Unknown(f"the profile names no store with a {role}")
     store = store_of(world.installation, nouns_by_role[role])

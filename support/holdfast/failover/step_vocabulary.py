@@ -14,7 +14,7 @@ def vocabulary_for(noun: str) -> Mapping[str, Mapping[str, object] | Iterable[st
     member = member_of(noun)
     return {
         "Store": [noun],
-        "Member": {member: noun},
-        "Role": [f"leading {member}"],
+        "Member": {member: noun, f"{noun} server": noun},
+        "Role": [f"primary {member}"],
         "Keepsake": {ledger.confirmed_data_phrase(noun): partial(ledger.check_confirmed_data, noun=noun)},
     }

@@ -32,6 +32,11 @@ def successors(text: str, store: str = "") -> Iterator[list[str]]:
         yield [reworded]
 
 
+def is_former_sentence(text: str) -> bool:
+    """Return whether a text has the form of a whole step that has been reworded."""
+    return any(_matches("steps", text))
+
+
 def cell_successors(outline_step: str, cell: str) -> Iterator[str]:
     """Yield what may replace a cell of the Examples, which an outline's step uses."""
     for values, _ in _matches("steps", outline_step):

@@ -29,14 +29,13 @@ from holdfast.runner.tags import needs
 from holdfast.runner.traffic_plan import mistakes_in, plan_of
 from holdfast.runner.vocabulary import StepScope
 from holdfast.runner.wording.reading import Reading, is_journey
-from holdfast.runner.wording.words import preferred_spelling
 from holdfast.scenario.injection.disturbances import why_out_of_range
 from holdfast.scenario.injection.victim import Victim, fault_words_in
 
 _PARAMETER = re.compile(r"\{(\w+):(\w+)\}")
 _NAMES_WEBSITE = re.compile(r"\bwebsite\b")
 _IMPLIES_WEBSITE = re.compile(
-    r"\b(customers?|opens the page|the application|background worker|jobs?|dependency|that it uses|name service)\b"
+    r"\b(customers?|opens the page|the application|background worker|jobs?|dependency|that it uses|DNS)\b"
     r"|^a (new version is|version with) "
 )
 
@@ -293,10 +292,11 @@ def _why_store_is_ambiguous(reading: Reading, target: _Target) -> str:
     victim = reading.values.get("victim")
     if not (isinstance(victim, Victim) and target.profile):
         return ""
+    written = next(argument.original for argument in reading.arguments if argument.name == "victim")
     lines = []
     for store in target.profile.stores:
         if (named := f'{victim.name} "{store}"') in target.words["Victim"]:
-            lines.append(f"    When {preferred_spelling(reading.text.replace(victim.name, named, 1))}\n")
+            lines.append(f"    When {reading.text.replace(written, named, 1)}\n")
     return f"is ambiguous. Write the one that you mean:\n{''.join(lines)}" if len(lines) > 1 else ""
 
 

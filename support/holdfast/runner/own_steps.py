@@ -71,13 +71,14 @@ class _OwnStepsFirst(StepRegistry):  # type: ignore[misc]
         """Return the meanings of a step: none if it is undefined, and several if it is ambiguous."""
         first = self.find_first_definition(step)
         exact = [Reading(first, step.name)] if first else []
-        in_shipped_feature = _is_in_shipped_folder("features", getattr(step, "filename", ""))
-        if first and _is_own(first) and in_shipped_feature:
-            shipped = _matching(shipped_definitions()[step.step_type], step.name)
-            return self._translate(step, shipped[:1], shipped=True) or exact
-        if not in_shipped_feature and (own := self._find_own(step)):
+        if first and _is_in_shipped_folder("features", getattr(step, "filename", "")):
+            if _is_own(first):
+                return _matching(shipped_definitions()[step.step_type], step.name)[:1] or exact
+        elif own := self._find_own(step):
             return [own]
-        return self._translate(step, exact, shipped=in_shipped_feature)
+        if self.translator is None or (exact and exact[0].is_supported()):
+            return exact
+        return self.translator.readings(step.step_type, step.name) or exact
 
     def _find_own(self, step: Any) -> Reading | None:
         """Return the team's step or action that matches. A definition with the step's very words comes first."""
@@ -85,16 +86,6 @@ class _OwnStepsFirst(StepRegistry):  # type: ignore[misc]
             if readings := _matching(self.own_definitions(step.step_type), spelling):
                 return next((reading for reading in readings if reading.definition.pattern == spelling), readings[0])
         return None
-
-    def _translate(self, step: Any, exact: list[Reading], *, shipped: bool) -> list[Reading]:
-        """Return a step's exact reading if it has one that can run, and otherwise what its synonyms mean."""
-        if self.translator is None:
-            return exact
-        readings = exact
-        if not (exact and exact[0].is_supported()):
-            readings = self.translator.readings(step.step_type, step.name, shipped=shipped) or exact
-        is_shipped_file = shipped and os.path.exists(step.filename)
-        return [reading.without_synonyms() for reading in readings] if is_shipped_file else readings
 
     def own_definitions(self, step_type: str) -> list[Any]:
         """Return the definitions of teams, plugins and journey actions that a step of this type can match."""
@@ -207,6 +198,3 @@ def _is_in_shipped_folder(folder: str, file: str) -> bool:
 def _is_below(file: str, root: Path, folder: str) -> bool:
     """Return whether a file is inside `root / folder`, after resolving symbolic links."""
     return Path(file).resolve().is_relative_to((root / folder).resolve())
-
-
-is_defined_without_new_wordings = is_defined_as_written

@@ -10,7 +10,7 @@ from typing import Any
 
 from holdfast.journeys import step_text
 from holdfast.profiles import Profile
-from holdfast.profiles.stores import KINDS, QUEUE
+from holdfast.profiles.stores import KINDS, QUEUE, member_of
 from holdfast.profiles.systems import systems_in
 from holdfast.runner import vocabulary
 from holdfast.runner.feature_targets import ANY_STORE
@@ -19,7 +19,6 @@ from holdfast.runner.inapplicable_steps import applicability_in
 from holdfast.runner.own_steps import registry
 from holdfast.runner.wording.reading import PARAMETER, Reading
 from holdfast.runner.wording.table import read_table
-from holdfast.runner.wording.words import preferred_spelling
 
 # Values for the parameters that have no list of words, by the parameter's name or else by its type.
 _SAMPLES = {
@@ -40,13 +39,12 @@ _NOT_OFFERED = ("is looked up", "are looked up", "they are exactly as agreed")
 
 @dataclass(frozen=True, slots=True)
 class ExampleStep:
-    """A step that could stand in a feature. `text` has the preferred spelling, and `meaning` the definition's."""
+    """A step that could stand in a feature."""
 
     definition: Any
     step_type: str
     text: str
-    meaning: str
-    values: Mapping[str, str] = field(default_factory=dict, compare=False)  # of the parameters, spelled as in `text`
+    values: Mapping[str, str] = field(default_factory=dict, compare=False)  # of the parameters
 
 
 def example_steps(file: str = "", profiles: Sequence[str] = ()) -> list[ExampleStep]:
@@ -56,7 +54,7 @@ def example_steps(file: str = "", profiles: Sequence[str] = ()) -> list[ExampleS
     `profiles` names other profiles than the selected ones.
     """
     applies = applicability_in(file, profiles)
-    examples = [example for example in unchecked_examples() if applies(Reading(example.definition, example.meaning))]
+    examples = [example for example in unchecked_examples() if applies(Reading(example.definition, example.text))]
     first = read_table("offers")["first"]
     return sorted(examples, key=lambda example: not any(phrase in example.text for phrase in first))
 
@@ -65,9 +63,10 @@ def unchecked_examples() -> Iterator[ExampleStep]:
     """Yield examples of every current step definition, including those that name something that a profile lacks."""
     scope = vocabulary.registered_scope()
     profiles = scope.chosen_profiles or scope.profiles
-    names = frozenset(registry.translator.names if scope.chosen_profiles else ())
     words: dict[str, Mapping[str, Any]] = dict(vocabulary.phrases_by_type())
-    words["Victim"] = {name: victim for name, victim in words["Victim"].items() if not _is_redundant(name, profiles)}
+    victims = words["Victim"].values()
+    words["Victim"] = {victim.name: victim for victim in victims if not _is_redundant(victim.name, profiles)}
+    words["Member"] = {member_of(noun): noun for noun in scope.nouns}
     words["SiteAction"] = dict.fromkeys(action_examples(profiles))
     offers = _Offers(profiles)
     for step_type, definitions in registry.steps.items():
@@ -77,13 +76,10 @@ def unchecked_examples() -> Iterator[ExampleStep]:
                 continue
             is_shipped = definition in registry.translator.definitions[step_type]
             for values in _parameter_values(definition.pattern, words, profiles):
-                template = PARAMETER.sub(r"{\1}", definition.pattern)
-                meaning = template.format_map(values)
-                if not definition.match(meaning):  # two systems may have different types of the same name
+                text = PARAMETER.sub(r"{\1}", definition.pattern).format_map(values)
+                if not definition.match(text):  # two systems may have different types of the same name
                     continue
-                spelled = {name: preferred_spelling(value, names) for name, value in values.items()}
-                shown = spelled if is_shipped else values
-                example = ExampleStep(definition, step_type, template.format_map(shown), meaning, shown)
+                example = ExampleStep(definition, step_type, text, values)
                 if owners or not is_shipped or offers.includes(example):
                     yield example
 
@@ -139,7 +135,7 @@ def _is_redundant(victim: str, profiles: Sequence[Profile]) -> bool:
         return True
     for profile in profiles:
         for name, store in profile.stores.items():
-            if victim.endswith((f"instance of the {name}", f"instance of the {store.noun}")):
+            if victim.endswith((f"pod of the {name}", f"pod of the {store.noun}")):
                 return True
             if victim.endswith(f'"{name}"') and len(profile.section(store.noun)) == 1:
                 return True

@@ -273,7 +273,7 @@ def _store_named_in(arguments: Mapping[str, Any], profile: Profile) -> str:
     if isinstance(kept := arguments.get("kept"), partial):
         return str(kept.keywords.get("noun", ""))
     for noun in profile.nouns:
-        if arguments.get("role") == f"leading {member_of(noun)}":
+        if arguments.get("role") == f"primary {member_of(noun)}":
             return noun
     return str(arguments.get("store", ""))
 

@@ -1,7 +1,7 @@
 """Registers the parameter types of the steps with behave, and loads the step files.
 
 In a pattern such as `{victim:Victim} {loss:Loss}`, most types accept a closed list of words. Each word has a meaning,
-which is what the step function receives: "the leading database" becomes a `Victim`. The lists depend on the `StepScope`
+which is what the step function receives: "the primary database" becomes a `Victim`. The lists depend on the `StepScope`
 of the run, because profiles, stores and systems all add words.
 
 Start at `load`. `_general_words` shows which module defines the words of each type.
@@ -61,6 +61,12 @@ _INVALID_CREDENTIALS = (
     "a forged sign-in",
     "a sign-in without a signature",
 )
+# The features add "server" where "database" alone could mean the whole store.
+_LONG_NAMES = {
+    "one database server": "one database",
+    "every database server": "every database",
+    "the node of one database server": "the node of one database",
+}
 _NO_SYSTEM = ""  # the owner of the general words
 _MATCHES_NOTHING = "(?!)"
 _SECONDS_PER_UNIT = {"millisecond": 0.001, "second": 1, "minute": 60, "hour": 3600}
@@ -406,13 +412,13 @@ def _general_words(scope: StepScope) -> WordsByType:
     words: Words = {
         "Part": part_names,
         "Complete": [*part_names, WHOLE_SYSTEM, WEBSITE],
-        "Doing": list(visitors.TRAFFIC_KINDS),
+        "Doing": {**{kind: kind for kind in visitors.TRAFFIC_KINDS}, "saving data": "writing"},
         "Site": [WEBSITE],
         "Group": [served.SERVED],
         "Back": incident.NOT_SERVED_PHRASES,
         # How many requests run at once; 0 means all of them.
         "Timing": {"at the same moment": 0, "one after the other": 1},
-        "Subject": leaders(scope),
+        "Subject": _primaries(scope),
         "Subjects": {
             **inspections.SUBJECTS,
             **{f"the servers of the {noun}": inspections.servers_of(noun) for noun in scope.nouns},
@@ -469,12 +475,12 @@ def _parts(scope: StepScope) -> dict[str, str]:
     return {name: name for name in names}
 
 
-def leaders(scope: StepScope) -> dict[str, inspections.LookUp]:
-    """Map the step phrase "the leader of the <store>" to a lookup of that store's primary, for each store."""
+def _primaries(scope: StepScope) -> dict[str, inspections.LookUp]:
+    """Map the step phrase "the primary of the <store>" to a lookup of that store's primary, for each store."""
     stores = set(scope.stores)
     for profile in scope.profiles:
         stores.update(profile.stores)
-    return {f"the leader of the {name}": inspections.leader_of(name) for name in sorted(stores)}
+    return {f"the primary of the {name}": inspections.leader_of(name) for name in sorted(stores)}
 
 
 # Victims: the targets of faults
@@ -497,7 +503,7 @@ def _general_victims(scope: StepScope, kinds: Iterable[str]) -> list[Victim]:
     """Return the victims that belong to no system: stores, workloads, nodes, and calls through the fault proxy."""
     victims: list[Victim] = []
     for noun in scope.nouns:
-        victims.extend(store_failures.victims(noun))  # such as "the leading database"
+        victims.extend(store_failures.victims(noun))  # such as "the primary database"
     victims.extend(named_stores.victims(scope.profiles))
     victims.extend(generic_victims(_parts(scope), scope.nouns))
     for key in kinds:
@@ -521,7 +527,9 @@ def _victim_words(victims: Sequence[Victim]) -> Words:
     for victim in victims:
         losses.extend(victim.losses)
         troubles.extend(victim.troubles)
-    return {"Victim": {victim.name: victim for victim in victims}, "Loss": losses, "Trouble": troubles}
+    by_name = {victim.name: victim for victim in victims}
+    by_name |= {long: by_name[short] for long, short in _LONG_NAMES.items() if short in by_name}
+    return {"Victim": by_name, "Loss": losses, "Trouble": troubles}
 
 
 def shipped_actions() -> Iterator[tuple[str, object]]:

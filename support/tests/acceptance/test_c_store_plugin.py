@@ -23,14 +23,14 @@ def _delivered(run):
 
 @pytest.mark.every_time
 def test_it_fails_over(run):
-    ran = run(BEHAVE, "--name", "the leading database crashes", env=ETCD)
+    ran = run(BEHAVE, "--name", "the primary database crashes", env=ETCD)
     assert ran.code == 0, ran.trouble
     assert "1 scenario passed, 0 failed" in ran.text
 
 
 def test_the_plugin_of_16cc32e4_fails_over_with_todays_wheel(run, tmp_path):
     holdfast, plugin = install(tmp_path) / "holdfast", install_plugin(tmp_path)
-    way = f"cd {tmp_path} && {holdfast} test --name 'the leading database crashes'"
+    way = f"cd {tmp_path} && {holdfast} test --name 'the primary database crashes'"
     variables = {"HOLDFAST_PLATFORM": "embedded", "PYTHONPATH": str(plugin), "PYTHONDONTWRITEBYTECODE": None}
     ran = run("bash", "-c", way, env=ETCD | variables)
     assert ran.code == 0, ran.trouble

@@ -52,10 +52,10 @@ def killed() -> Iterator[str]:
     for _ in range(_ROUNDS):
         rival.append(chaos_toolkit(command))
         with incomplete_for() as seconds:
-            runs.append(timed(HOLDFAST, "test", "--name", "leading database is killed", profile="patroni"))
+            runs.append(timed(HOLDFAST, "test", "--name", "primary database is killed", profile="patroni"))
         away += seconds
     outages = [run.failures[0].outage for run in runs]
-    yield row("the leading database is killed, command to verdict, s", [run.to_verdict for run in runs])
+    yield row("the primary database is killed, command to verdict, s", [run.to_verdict for run in runs])
     yield row("the same to the report, s", [run.seconds for run in runs])
     yield from profile(runs)
     yield row("outage plus rejoin, s", away)
@@ -69,9 +69,9 @@ def killed() -> Iterator[str]:
 def website() -> Iterator[str]:
     """Time the scenario that shuts down a website pod, and yield table rows."""
     warm("notes")
-    command = (HOLDFAST, "test", "--name", "turned away when an instance of the website is shut down")
+    command = (HOLDFAST, "test", "--name", "turned away when a pod of the website is shut down")
     runs = [timed(*command, profile="notes") for _ in range(_ROUNDS)]
-    yield row("an instance of the website is shut down, command to report, s", [run.seconds for run in runs])
+    yield row("a pod of the website is shut down, command to report, s", [run.seconds for run in runs])
     yield from profile(runs)
 
 

@@ -82,7 +82,7 @@ def killed(clone: Clone, cpu_modes: Sequence[str]) -> Figures:
             rival.wait_until_all_ready()
             _, until_replicas_stream = rival.chaos_toolkit(kubectl_command)
             rival.wait_until_all_ready()
-            run = clone.time_installed("test", "--name", "leading database is killed", profile="patroni")
+            run = clone.time_installed("test", "--name", "primary database is killed", profile="patroni")
         if _has_passed(run):
             outage = run.failures[0].outage
             figures[f"{mode} CPU: CPU seconds"] = run.cpu_seconds

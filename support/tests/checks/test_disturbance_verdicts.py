@@ -172,4 +172,4 @@ def test_a_page_that_never_needed_the_store_is_skipped_not_green() -> None:
     incident.traffic = specified(finished(PageTraffic(incident.traffic.run, "", SALES)), response_timeout_s=20)
     with pytest.raises(Skipped, match="does not need the database: name a `journey`"):
         answered(incident)
-    assert answered(incident, "name service")
+    assert answered(incident, "DNS")

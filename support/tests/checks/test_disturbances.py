@@ -132,9 +132,9 @@ def rules_of(fault: Any, cloud: Cloud) -> list[Json]:
 @pytest.mark.parametrize(
     ("victim", "whom", "hit", "lost"),
     [
-        ("an instance of the website", "others", ["notes-0"], {"notes-1", "notes"}),
-        ("an instance of the website", "front", ["notes-0"], {"front-0", "front-1", "front"}),
-        ("every instance of the website", "network", ["notes-0", "notes-1"], {*EVERYBODY}),
+        ("a pod of the website", "others", ["notes-0"], {"notes-1", "notes"}),
+        ("a pod of the website", "front", ["notes-0"], {"front-0", "front-1", "front"}),
+        ("every pod of the website", "network", ["notes-0", "notes-1"], {*EVERYBODY}),
     ],
 )
 def test_a_partition_selects_the_expected_peers(
@@ -188,7 +188,7 @@ def test_a_client_loses_only_the_port_of_a_store_outside(tmp_path: Path, cloud: 
 
 
 def test_dns_is_blocked_for_every_pod_of_the_website(scenario: Any, cloud: Cloud) -> None:
-    VICTIMS["the name service"].inject_timed(scenario(), "is silent", 30)
+    VICTIMS["DNS"].inject_timed(scenario(), "does not respond", 30)
     assert sorted(cloud.plans()) == ["front-0", "front-1", "notes-0", "notes-1"]
     rules = cloud.plans()["front-0"]["rules"]
     assert [share_lost(rules, way, "10.96.0.10", other=53) for way in ("in", "out")] == [1, 0]
@@ -196,7 +196,7 @@ def test_dns_is_blocked_for_every_pod_of_the_website(scenario: Any, cloud: Cloud
 
 
 def test_a_percentage_becomes_a_share_of_the_incoming_packets(scenario: Any, cloud: Cloud) -> None:
-    VICTIMS["an instance of the website"].inject_network_fault(scenario(), disturbances.packet_loss(30, 9))
+    VICTIMS["a pod of the website"].inject_network_fault(scenario(), disturbances.packet_loss(30, 9))
     assert [share_lost(cloud.plans()["notes-0"]["rules"], way, "10.0.7.7") for way in ("in", "out")] == [0.3, 0]
 
 
@@ -206,15 +206,15 @@ def test_a_fault_without_effect_is_rejected(scenario: Any, cloud: Cloud) -> None
     with raises_explained(Unknown, headline="at most 5 seconds"):
         disturbances.packet_delay(6, 9)
     with raises_explained(Unknown, headline="no other ready pod"):
-        VICTIMS["every instance of the website"].inject_timed(scenario(), "is cut off from the others", 9)
-    with raises_explained(Unknown, headline="Use.*is silent"):
-        VICTIMS["the name service"].inject_network_fault(scenario(), disturbances.packet_loss(5, 9))
+        VICTIMS["every pod of the website"].inject_timed(scenario(), "is cut off from the others", 9)
+    with raises_explained(Unknown, headline="Use.*does not respond"):
+        VICTIMS["DNS"].inject_network_fault(scenario(), disturbances.packet_loss(5, 9))
     assert cloud.jobs == {}
 
 
 def test_without_opt_in_the_fault_is_skipped_and_nothing_changes(scenario: Any, cloud: Cloud) -> None:
     with pytest.raises(Skipped, match="which the profile does not allow"):
-        VICTIMS["an instance of the website"].inject_timed(scenario(SITE), "is cut off from the network", 9)
+        VICTIMS["a pod of the website"].inject_timed(scenario(SITE), "is cut off from the network", 9)
     assert cloud.mutations == []
 
 
@@ -325,7 +325,7 @@ def test_the_traffic_of_a_drain_comes_from_another_node(scenario: Any, cloud: Cl
     world = drainable(scenario)
     world.suite.observer = Lazy(lambda: world.installation.observer)
     (machine,) = maintenance.victims([])
-    maintenance.avoid_drained_observers(world, machine.losses[maintenance.EMPTIED].hits)
+    maintenance.avoid_drained_observers(world, machine.losses["is drained"].hits)
     assert world.suite.observer().avoided == ["two"]
     maintenance.avoid_drained_observers(world, [Hit(means.DELETE, Whom.ONE, website)])
     assert not world.suite.observer().avoided

@@ -83,7 +83,7 @@ def test_an_additional_stricter_rule_is_reported() -> None:
     assert conforms_to_profile().matches(replace(agreed, ranges=[*agreed.ranges] * 2))
 
 
-MEMORY = "needs more memory than one instance may have"
+MEMORY = "needs more memory than one pod may have"
 RULE = 'pods "x" is forbidden: maximum memory usage per Container is 1Gi, but limit is 1181116007'
 
 
@@ -94,7 +94,7 @@ def newcomer(demand: str = MEMORY, created: Any = None, refusal: str = RULE, lef
 @pytest.mark.parametrize(
     ("seen", "words"),
     [
-        (newcomer(created={"spec": {}}, refusal=""), "a program that needs more memory than one instance may have was"),
+        (newcomer(created={"spec": {}}, refusal=""), "a program that needs more memory than one pod may have was"),
         (newcomer("does not say what it needs"), "a program that does not say what it needs was refused"),
         (newcomer(refusal="exceeded quota: q"), 'does not name the rule "maximum memory usage per Container"'),
     ],

@@ -181,8 +181,8 @@ def test_the_quota_test_pod_never_runs_and_is_always_deleted(memory: Memory) -> 
 @pytest.mark.parametrize(
     ("demand", "containers"),
     [
-        ("needs more memory than one instance may have", [{"memory": "1181116007"}]),
-        ("needs more processor time than one instance may have", [{"cpu": "2200m"}]),
+        ("needs more memory than one pod may have", [{"memory": "1181116007"}]),
+        ("needs more CPU time than one pod may have", [{"cpu": "2200m"}]),
         ("needs more than the whole system may have", [{"cpu": "2", "memory": "1Gi"}] * 7),
     ],
 )
@@ -194,7 +194,7 @@ def test_the_quota_test_pod_exceeds_the_limit(memory: Memory, demand: str, conta
 
 def test_a_rejected_quota_test_pod_leaves_nothing(memory: Memory) -> None:
     memory.refusal = ApiError(403, "Forbidden", "maximum memory usage per Container is 1Gi")
-    result = quota.try_to_create_pod(world_of(memory), "needs more memory than one instance may have")
+    result = quota.try_to_create_pod(world_of(memory), "needs more memory than one pod may have")
     assert is_rejected_because(QUOTA_EXCEEDED).matches(result), mismatch(is_rejected_because(QUOTA_EXCEEDED), result)
 
 

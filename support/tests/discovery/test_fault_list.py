@@ -41,10 +41,10 @@ Feature: Prices
   @disruptive
   Scenario: A step in Python
     When the price list is torn up
-    Then the page is served
+    Then the prices are right
   @disruptive
   Scenario: Only its tag tells
-    Then the page is served
+    Then the prices are right
   Scenario: Harmless
     When the price list is read
 """

@@ -123,14 +123,14 @@ def test_a_line_of_the_fault_list_selects_that_fault() -> None:
     assert chosen(f"DB-111: {CRASH}") == {f"{ONE_OF_SEVERAL} crashes"}
     assert chosen(f"{CRASH}|every database server is killed") == {f"{ONE_OF_SEVERAL} crashes", OUTAGE}
     alone = "The database is back soon, with all its data, after it crashes"
-    assert chosen("DB-110: the leading database crashes") == {alone}
+    assert chosen("DB-110: the primary database crashes") == {alone}
 
 
 def test_a_name_that_matches_a_scenario_does_not_also_match_fault_steps() -> None:
     leading = "Data can be saved again soon after the primary database crashes"
     assert (
-        chosen("the leading database crashes")
-        == chosen("the leading database crashes", "one database crashes")
+        chosen("the primary database crashes")
+        == chosen("the primary database crashes", "one database crashes")
         == {leading}
     )
 

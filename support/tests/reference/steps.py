@@ -16,7 +16,6 @@ from holdfast.runner.grammar import current_pattern_of
 from holdfast.runner.own_steps import registry
 from holdfast.runner.step_examples import ExampleStep, example_steps, with_sample_values
 from holdfast.runner.wording.reading import PARAMETER
-from holdfast.runner.wording.words import preferred_spelling
 from support.tests.reference import markdown
 
 PROFILE = str(Path(__file__).with_name("steps_profile.yaml"))
@@ -89,8 +88,8 @@ holdfast steps svetu              # the steps for one of the five systems
 _TOPIC_NOTES = {
     "Faults": f"A scenario with a fault needs the tag `@disruptive`. [{_FAULTS_HEADING}](#targets-and-their-faults) "
     "lists the combinations, and [Faults](faults.md) says what each one does to the cluster.",
-    _NOT_OFFERED: "These steps are shared too, but they were written for the example systems or for features of "
-    "earlier releases. `holdfast steps` does not offer them for other profiles.",
+    _NOT_OFFERED: "These steps are shared too, but they were written for the example systems. "
+    "`holdfast steps` does not offer them for other profiles.",
 }
 
 
@@ -151,15 +150,10 @@ def _make_up_example(step_type: str, definition: Any) -> ExampleStep:
         if not type_name:
             values[name] = "orders"
     template = PARAMETER.sub(r"{\1}", definition.pattern)
-    meaning = template.format_map(values)
-    if not definition.match(meaning):
-        raise ValueError(f'"{meaning}" is not an example of its step')
-    spelled = {name: _spell(value) for name, value in values.items()}
-    return ExampleStep(definition, step_type, template.format_map(spelled), meaning, spelled)
-
-
-def _spell(phrase: str) -> str:
-    return preferred_spelling(phrase, registry.translator.names)
+    text = template.format_map(values)
+    if not definition.match(text):
+        raise ValueError(f'"{text}" is not an example of its step')
+    return ExampleStep(definition, step_type, text, values)
 
 
 def _row(steps: Sequence[ExampleStep]) -> list[str]:
@@ -212,7 +206,7 @@ def _parameter_values() -> Iterator[str]:
         if type_name == "SiteAction":
             values = "Such as `places an order`."
         elif type_name in words:
-            values = ", ".join(dict.fromkeys(f"`{_spell(word)}`" for word in words[type_name]))
+            values = ", ".join(dict.fromkeys(f"`{word}`" for word in words[type_name]))
         else:
             values = markdown.escape(inspect.getdoc(ParseMatcher.TYPE_REGISTRY[type_name]) or "")
         rows.append([title, meaning, values])

@@ -1,4 +1,4 @@
-"""Each table of mistakes, of today and of upgraded features, is understood by its binding; a dry run does not read tables."""
+"""Each table of mistakes, even an upgraded one, is understood by its binding; a dry run does not read tables."""
 
 from __future__ import annotations
 

@@ -117,8 +117,7 @@ def test_shipped_steps_declare_their_faults_and_an_omission_is_reported(monkeypa
         lines = find_inapplicable_steps([], registry)
     named = [
         "{release:Release} is deployed",
-        "{release:Release} is released",
-        "the watchdog of the leading database melts for ... seconds",
+        "Patroni on the primary database melts for ... seconds",
     ]
     assert [line.split('"')[1] for line in lines] == named
 
@@ -175,9 +174,9 @@ def attempt(
     return str(refusal or "")
 
 
-FREEZES, KILLED = "the leading database freezes for 60 seconds", "an instance of the website is killed without warning"
+FREEZES, KILLED = "the primary database hangs for 60 seconds", "a pod of the website is killed without warning"
 OWN = 'the team deletes a pod of "mailer"'
-POWERLESS, RELEASE = "the machine of the leading database loses its power", "a new version is released"
+POWERLESS, RELEASE = "the node of the primary database loses its power", "a new version is released"
 
 
 @pytest.mark.parametrize(
@@ -226,8 +225,8 @@ def test_a_wider_fault_than_declared_is_rejected_before_any_change(
     assert why in told
 
 
-ZONE_LOST = "a zone with an instance of the website is cut off from the network for up to 60 seconds"
-DRAINED = "the machine of the leading database is emptied for maintenance"
+ZONE_LOST = "a zone with a pod of the website is cut off from the network for up to 60 seconds"
+DRAINED = "the node of the primary database is drained"
 
 
 def cut_off(*pods: str) -> Fault:
@@ -243,10 +242,10 @@ def cut_off(*pods: str) -> Fault:
         ("notes", ZONE_LOST, cut_off("site-0", "orders-db-1"), ""),
         ("notes", ZONE_LOST, cut_off("site-0", "orders-db-2"), "the fault hits 2 zones, not 1"),
         ("notes", ZONE_LOST, cut_off("orders-db-2"), "no pod of site is on machine-2"),
-        ("notes", "the name service is silent for 60 seconds", cut_off("site-0", "site-1"), ""),
+        ("notes", "DNS does not respond for 60 seconds", cut_off("site-0", "site-1"), ""),
         (
             "notes",
-            'the database "orders" that it uses is silent for 60 seconds',
+            'the database "orders" that it uses does not respond for 60 seconds',
             cut_off("orders-db-0"),
             "is not a pod of site",
         ),

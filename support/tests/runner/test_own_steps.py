@@ -35,7 +35,7 @@ def runs_own(sentence: str, file: str = "/shop/features/my.feature") -> bool:
 
 def test_a_step_with_a_shipped_wording_wins_in_the_teams_features_and_is_still_defined_only_once() -> None:
     with vocabulary.temporary_scope(scope_of(PROFILE)):
-        for sentence in ("one database crashes", "a new version is released"):
+        for sentence in ("one database crashes", "a new version is deployed"):
             behave.when(sentence)(of_team)
             behave.when(sentence)(of_team)  # as when one step file imports another
             assert (runs_own(sentence), runs_own(sentence, SHIPPED)) == (True, False)

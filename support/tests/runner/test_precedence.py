@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 from pathlib import Path
-from unittest import mock
+from types import SimpleNamespace
 
 import behave
 import pytest
@@ -13,12 +13,11 @@ from behave.parser import parse_feature
 from holdfast.base.paths import shipped_dir
 from holdfast.commands.profile_check.fault_plan import listing
 from holdfast.profiles import Profile
-from holdfast.profiles.systems import System
+from holdfast.profiles.systems import SYSTEMS
 from holdfast.runner import vocabulary
 from holdfast.runner.inapplicable_steps import find_inapplicable_steps
-from holdfast.runner.own_steps import meaning_of, registry
+from holdfast.runner.own_steps import registry
 from holdfast.runner.traffic_plan import mistakes_in, plan_of
-from holdfast.scenario.injection.victim import Victim
 from support.tests.runner.test_traffic_plan import BACK, BROWSING, scenario_of
 from support.tests.runner.test_wording import PROFILE, of_team, step, steps_for
 
@@ -47,13 +46,13 @@ def test_an_action_with_a_shipped_wording_does_not_stop_the_shipped_features() -
         assert find_inapplicable_steps(feature.scenarios, registry) == []
 
 
-def test_a_shipped_fault_never_goes_to_a_teams_target_of_the_same_name() -> None:
-    plugin = System("ours", victims=[Victim("the primary database", {"crashes": mock.Mock()})])
+def test_an_examples_name_for_a_workload_is_not_taken_by_a_teams_workload() -> None:
     workloads = {name: {"deployment": name, "port": 80} for name in ("checkout", "front", "proxy")}
-    with steps_for(workloads=workloads), vocabulary.temporary_scope(replace(vocabulary.scope_of([]), systems=[plugin])):
-        assert meaning_of(step("When a pod of the proxy hangs", SHIPPED)) == "an instance of the front hangs"
-        assert meaning_of(step("When the primary database crashes", SHIPPED)) == "the leading database crashes"
-        assert meaning_of(step("When the primary database crashes")) == "the primary database crashes"
+    with steps_for(workloads=workloads):
+        scope = replace(vocabulary.scope_of([]), systems=[SYSTEMS["jewelry-shop"]])
+        victim = vocabulary.words_by_owner(scope)["jewelry-shop"]["Victim"]["a pod of the proxy"]
+    (hit,) = victim.losses["is shut down"].hits
+    assert hit.workloads(SimpleNamespace(the=lambda _, name: SimpleNamespace(name=name))) == ["front"]
 
 
 def test_steps_from_environment_py_keep_their_order() -> None:

@@ -117,9 +117,9 @@ def test_an_undeclared_fault_is_refused_before_the_cluster_is_touched() -> None:
 @pytest.mark.process
 def test_a_dry_run_names_a_fault_that_cannot_happen_to_its_victim(tmp_path: Path) -> None:
     faults = [
-        "an instance of the website loses its power",
-        "the release freezes for 5 seconds",
-        "the leading database crashes",
+        "a pod of the website loses its power",
+        "the release hangs for 5 seconds",
+        "the primary database crashes",
     ]
     scenarios = [f"  @disruptive\n  Scenario: {fault}\n    When {fault}\n" for fault in faults]
     (tmp_path / "my.feature").write_text("".join(["Feature: Mine\n", *scenarios]))
@@ -132,7 +132,7 @@ def test_a_dry_run_names_a_fault_that_cannot_happen_to_its_victim(tmp_path: Path
     assert "my.feature:7: " in second
     listing = ["--format", "holdfast.commands.step_catalogue:StepCatalogue", "-D", "about="]
     listed = forked.run([*command, *listing], cwd=shipped_dir())
-    assert "an instance of the website\n        is killed without warning, runs " in listed.stdout, listed.stderr
+    assert "a pod of the website\n        is killed without warning, runs " in listed.stdout, listed.stderr
 
 
 @pytest.mark.process

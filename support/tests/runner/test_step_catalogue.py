@@ -37,7 +37,7 @@ def test_every_step_has_an_explanation_and_an_example() -> None:
     words = {entry[0].removesuffix(" is one of"): entry[1:] for entry in paragraphs if entry not in entries}
     assert [word.partition(",")[0] for word in words["Readable"]] == ["    logs", "    settings"]
     victims = "\n".join(words["Victim"])
-    assert "    the leading database\n        crashes, runs holdfast.failover.failures:lose_leader\n" in victims
+    assert "    the primary database\n        crashes, runs holdfast.failover.failures:lose_leader\n" in victims
     assert "for maintenance, runs holdfast.checks.maintenance:drain_primary_node, if allow.cordon is set" in victims
     assert "    a background worker\n        hangs, runs " in victims, "what only one system has"
     assert "<locals>" not in str(paragraphs), "nobody can look that up"
@@ -55,8 +55,8 @@ def test_a_search_lists_only_matching_steps() -> None:
 def test_only_matching_fault_targets_are_listed() -> None:
     victims = next(entry[1:] for entry in told("cache") if entry[0] == "Victim is one of")
     names = [line.strip() for line in victims if not line.startswith(" " * 8)]
-    assert "the leading cache server" in names
-    assert "the leading database" not in names
+    assert "the primary cache server" in names
+    assert "the primary database" not in names
 
 
 def test_the_name_of_a_folder_shows_what_its_features_use() -> None:

@@ -57,29 +57,29 @@ MEANINGS = """
 Given users are browsing the website => customers are looking at pages
 Given the app is receiving traffic => customers are using the website
 Given we keep writing to Postgres => data is being saved in the database all the time
-When the primary crashes => the leading database crashes
-When a checkout pod is OOM killed => an instance of the checkout runs out of memory
-When a checkout pod runs out of CPU for 30s => an instance of the checkout is starved of CPU for 30 seconds
-When The database's master has been killed. => the leading database is killed without warning
-When we kill the leader of "orders" => the leading database is killed without warning
-When the Postgres primary pod gets deleted => the leading database is shut down
-When the leading database hangs for 30 seconds => the leading database freezes for 30 seconds
-When we pause the db leader for up to a minute => the leading database freezes for up to 1 minute
-When a standby is restarted => one copy of the database is restarted
-When one checkout pod is killed => an instance of the checkout is killed without warning
-When one of the site's pods freezes for 10s => an instance of the website stops answering for 10 seconds
-When a replica of the market is deleted => an instance of the website is shut down
-When all checkout pods crash at once => every instance of the checkout crashes
-When all checkout pods are deleted at once => every instance of the checkout is shut down
-When a checkout pod can't reach orders for 9s => an instance of the checkout is cut off from the database for 9 seconds
-When the primary runs out of disk space for 9s => the disk of the leading database is full for 9 seconds
+When the primary crashes => the primary database crashes
+When a checkout pod is OOM killed => a pod of the checkout runs out of memory
+When a checkout pod runs out of CPU for 30s => a pod of the checkout is starved of CPU for 30 seconds
+When The database's master has been killed. => the primary database is killed without warning
+When we kill the leader of "orders" => the primary database is killed without warning
+When the Postgres primary pod gets deleted => the primary database is shut down
+When the leading database hangs for 30 seconds => the primary database hangs for 30 seconds
+When we pause the db leader for up to a minute => the primary database hangs for up to 1 minute
+When a standby is restarted => a replica of the database is restarted
+When one checkout pod is killed => a pod of the checkout is killed without warning
+When one of the site's pods freezes for 10s => a pod of the website hangs for 10 seconds
+When a replica of the market is deleted => a pod of the website is shut down
+When all checkout pods crash at once => every pod of the checkout crashes
+When all checkout pods are deleted at once => every pod of the checkout is shut down
+When a checkout pod can't reach orders for 9s => a pod of the checkout is cut off from the database for 9 seconds
+When the primary runs out of disk space for 9s => the disk of the primary database is full for 9 seconds
 When a rolling restart of the site is performed => a new version of the website is deployed
 When we deploy a new version => a new version is deployed
 When I roll out a new version of checkout => a new version of the checkout is deployed
-When the node of the primary is drained => the machine of the leading database is emptied for maintenance
-When we drain a node running a checkout pod => a machine with an instance of the website is emptied for maintenance
-When we trigger a switchover => the leading database hands over to a copy
-When DNS is down for ten seconds => the name service is silent for 10 seconds
+When the node of the primary is drained => the node of the primary database is drained
+When we drain a node running a checkout pod => a node with a pod of the website is drained
+When we trigger a switchover => the primary database hands over to a replica
+When DNS is down for ten seconds => DNS does not respond for 10 seconds
 Then the site should be back in under a minute => customers are served again within 1 minute
 Then checkout recovers within 30s => customers are served again within 30 seconds
 Then Postgres is healthy again in 2 min => the database is healthy again within 2 minutes
@@ -97,8 +97,8 @@ Then the site is down for no more than 5s => the downtime is at most 5 seconds
 Then the p99 latency stays below 500ms => 99 % of the served customers waited at most 500 milliseconds
 Given the team is reading the market => customers are looking at pages
 Given visitors keep opening the site => customers are looking at pages
-When one of the two checkout pods crashes => an instance of the checkout crashes
-When both pods of the site crash => every instance of the website crashes
+When one of the two checkout pods crashes => a pod of the checkout crashes
+When both pods of the site crash => every pod of the website crashes
 Then no one ever gets an error page => no requests fail
 Then the market recovers on its own within 2 minutes => customers are served again within 2 minutes
 Then every committed record is still there afterwards => no data is lost
@@ -347,7 +347,7 @@ def test_a_step_that_holdfast_lacks_gets_a_hint(line: str, hint: str, tmp_path: 
 def test_a_hosts_first_label_names_the_website_only_if_there_is_no_other() -> None:
     web = {"www.acme.org": PROFILE["web"]["market"]}
     with steps_for(web=web):
-        assert meanings("When an Acme pod crashes") == ["an instance of the website crashes"]
+        assert meanings("When an Acme pod crashes") == ["a pod of the website crashes"]
     with steps_for(web=web | {"docs.acme.org": {"url": "https://docs.acme.org"}}):
         assert meanings("Given users are browsing the docs") == meanings("Then the portal stays up") == []
 
@@ -364,13 +364,13 @@ def test_the_primary_is_not_guessed_among_several_stores() -> None:
     cache = {"statefulset": "redis", "service": "redis"}
     with steps_for(redis={"sessions": cache}):
         assert len(meanings("When the primary crashes")) == 2
-        assert meanings("When the Redis master crashes") == ["the leading cache server crashes"]
+        assert meanings("When the Redis master crashes") == ["the primary cache server crashes"]
     with steps_for(postgres={"orders": DATABASE, "db": DATABASE | {"statefulset": "other"}}):
         text = "Feature: A\nScenario: B\nGiven users browse\nWhen the primary crashes\nAnd the leading database crashes"
         errors = find_inapplicable_steps(parse_feature(text, filename="/shop/my.feature").scenarios, registry)
         assert ['When the primary database "orders" crashes' in error for error in errors] == [True, True]
         assert len(meanings("When the Postgres primary crashes")) == 2
-        assert meanings("When the db primary crashes") == ['the leading database "db" crashes']
+        assert meanings("When the db primary crashes") == ['the primary database "db" crashes']
 
 
 def errors_in(line: str) -> list[str]:
@@ -398,7 +398,7 @@ def test_a_workloads_name_is_not_taken_for_a_store_or_a_negation(tmp_path: Path)
 
 def test_a_step_full_of_synonyms_is_given_up_early() -> None:
     definition = mock.Mock(**{"match.return_value": None})
-    assert Translator({"when": [definition]}, []).readings("when", "a pod " * 10, shipped=True) == []
+    assert Translator({"when": [definition]}, []).readings("when", "an instance " * 10) == []
     assert definition.match.call_count < 1000
 
 
@@ -406,7 +406,7 @@ def test_the_names_in_a_profile_are_not_synonyms() -> None:
     workloads = {name: {"deployment": name, "port": 80} for name in ("checkout", "app", "proxy", "front", "node")}
     with steps_for(workloads=workloads):
         for name in workloads:
-            assert meanings(f"When a pod of the {name} is deleted") == [f"an instance of the {name} is shut down"]
+            assert meanings(f"When a pod of the {name} is deleted") == [f"a pod of the {name} is shut down"]
 
 
 def test_a_teams_step_wins_over_every_wording() -> None:
@@ -429,7 +429,7 @@ def test_every_example_is_read_as_what_it_was_made_from() -> None:
     examples = example_steps()
     assert "the primary database hangs for 30 seconds" in [example.text for example in examples]
     for example in examples:
-        assert meanings(f"{example.step_type} {example.text}") == [example.meaning]
+        assert meanings(f"{example.step_type} {example.text}") == [example.text]
 
 
 def test_the_steps_in_the_guide_are_understood() -> None:
@@ -472,10 +472,10 @@ def test_a_profiles_limit_applies_to_a_step_in_other_words() -> None:
 @pytest.mark.parametrize(
     ("lines", "warnings"), [("no requests fail", 0), ("When the primary crashes\nThen no requests fail", 2)]
 )
-def test_a_description_may_use_the_new_words(lines: str, warnings: int, tmp_path: Path) -> None:
+def test_a_description_may_use_the_words_of_a_step(lines: str, warnings: int, tmp_path: Path) -> None:
     (tmp_path / "my.feature").write_text(f"Feature: A\n{lines}\n")
     feature = read(tmp_path / "my.feature")
-    assert list(steps_in_descriptions([feature], registry)) == []
+    assert bool(list(steps_in_descriptions([feature], registry))) is bool(warnings)
     assert len(list(steps_without_scenario(feature, registry))) == warnings
 
 

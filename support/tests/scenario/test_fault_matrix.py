@@ -29,13 +29,13 @@ from support.tests.discovery.test_check import databases
 from support.tests.runner.test_hits import PROFILE, world_of
 
 PODS = {
-    "an instance of the website": {"site-0"},
-    "every instance of the website": {"site-0", "site-1"},
-    "every instance of the mailer": {"mailer-0", "mailer-1"},
-    "the leading database": {"orders-db-1"},
-    'the leading database "orders"': {"orders-db-1"},
-    "one copy of the database": {"orders-db-2"},  # the synchronous one
-    "every copy of the database": {"orders-db-0", "orders-db-2"},
+    "a pod of the website": {"site-0"},
+    "every pod of the website": {"site-0", "site-1"},
+    "every pod of the mailer": {"mailer-0", "mailer-1"},
+    "the primary database": {"orders-db-1"},
+    'the primary database "orders"': {"orders-db-1"},
+    "a replica of the database": {"orders-db-2"},  # the synchronous one
+    "every replica of the database": {"orders-db-0", "orders-db-2"},
     "one database": {"orders-db-0"},
     "every database": {"orders-db-0", "orders-db-1", "orders-db-2"},
 }

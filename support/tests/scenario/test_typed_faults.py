@@ -76,7 +76,7 @@ def test_the_words_reach_an_override_as_a_member_that_acts_as_the_old_string(
     incident: MagicMock, words: str, loss: PodLoss, old_string: str, fault_class: type
 ) -> None:
     world = MagicMock()
-    VICTIMS["the leading database"].inject_one_off(world, words)
+    VICTIMS["the primary database"].inject_one_off(world, words)
     received = incident.store.received
     assert isinstance(world.incident, fault_class)
     assert received is loss
@@ -104,7 +104,7 @@ def test_a_single_server_without_a_service_is_not_replaced(incident: MagicMock, 
 def test_a_teams_step_receives_the_words_as_they_are_written() -> None:
     parameter_types = phrases_by_type()
     assert parameter_types["Loss"]["is killed without warning"] == "is killed without warning"
-    assert parameter_types["Trouble"]["is cut off from the name service"] == "is cut off from the name service"
+    assert parameter_types["Trouble"]["is cut off from the DNS"] == "is cut off from the DNS"
 
 
 @pytest.mark.parametrize(

@@ -236,10 +236,10 @@ class _PodRequest:
 
 
 _POD_REQUESTS: Mapping[str, _PodRequest] = {
-    "needs more memory than one instance may have": _PodRequest(
+    "needs more memory than one pod may have": _PodRequest(
         _above_limit_range("memory"), "maximum memory usage per Container"
     ),
-    "needs more processor time than one instance may have": _PodRequest(
+    "needs more CPU time than one pod may have": _PodRequest(
         _above_limit_range("cpu"), "maximum cpu usage per Container"
     ),
     "needs more than the whole system may have": _PodRequest(_above_quota, "exceeded quota"),

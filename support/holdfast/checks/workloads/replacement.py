@@ -100,7 +100,7 @@ def stop_one(world: World, workload_name: str, seconds: float) -> None:
         raise Unknown(
             Explanation(
                 f"only {pod.name} can be stopped for a while, and it receives none of the test requests",
-                remedies=['Use "is shut down" or "stops answering", which choose a pod that does.'],
+                remedies=['Use "is shut down" or "hangs", which choose a pod that does.'],
             )
         )
     inject_workload_fault(world, fault, [pod])

@@ -47,9 +47,10 @@ def rewrite(file: Path, lines: list[str]) -> Iterator[tuple[int, str, bool]]:
             if reason := upgrade_table("retired_tags").get(tag):
                 lines[tag.line - 1] = re.sub(rf"@{re.escape(tag)}(?![^\s@]) ?", "", lines[tag.line - 1])
                 yield tag.line, f"@{tag} is removed: {reason}.", False
-        rewriter = StepRewriter(lines, rows, "And" if feature.language == "en" else "")
+        steps = getattr(holder, "steps", ())
+        rewriter = StepRewriter(lines, steps, rows, "And" if feature.language == "en" else "")
         earlier = [step.name for step in getattr(holder, "background_steps", ())]
-        for step in getattr(holder, "steps", ()):
+        for step in steps:
             yield from rewriter.rewrite(step, store_looked_up_in(earlier))
             earlier.append(step.name)
     yield from _find_added_writes(file, feature, lines)

@@ -39,7 +39,8 @@ def find_changed_selections(folder: Path) -> Iterator[str]:
             for option in _NAME_OPTION.finditer(line) if _RUNS_SCENARIOS.search(command) else ():
                 name = next(filter(None, option.groups()))
                 if changes := _describe_changes(name):
-                    yield f'{os.path.relpath(file)}:{number}: --name "{name}" matches only today\'s titles.{changes}'
+                    place = f"{os.path.relpath(file)}:{number}"
+                    yield f'{place}: --name "{name}" no longer matches former titles.{changes}'
 
 
 def _describe_changes(name: str) -> str:

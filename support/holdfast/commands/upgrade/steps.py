@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import product
 from typing import Any
@@ -14,6 +15,7 @@ from holdfast.migrations import steps as former
 from holdfast.runner.own_steps import is_defined_as_written, readings_of
 from holdfast.runner.reading.spelling import spelling_variants
 
+_PLACEHOLDER = re.compile("<([^<>]+)>")
 Cells = Mapping[str, str]  # one row of an outline's Examples, by heading
 _CELL_SEPARATOR = re.compile(r"(?<!\\)\|")
 
@@ -21,12 +23,13 @@ _CELL_SEPARATOR = re.compile(r"(?<!\\)\|")
 class StepRewriter:
     """Changes the `lines` of a feature file in place, and the parsed steps and rows with them.
 
-    `rows` are those of the Examples, if the steps are an outline's. Today's steps must be loaded.
+    `rows` are those of the Examples, if the `steps` are an outline's. Today's steps must be loaded.
     """
 
-    def __init__(self, lines: list[str], rows: Sequence[Any], conjunction: str) -> None:
+    def __init__(self, lines: list[str], steps: Sequence[Any], rows: Sequence[Any], conjunction: str) -> None:
         self._lines = lines
         self._rows = rows
+        self._uses_of_column = Counter(_PLACEHOLDER.findall(" ".join(step.name for step in steps)))
         self._conjunction = conjunction
 
     def rewrite(self, step: Any, store: str) -> Iterator[tuple[int, str, bool]]:
@@ -51,16 +54,50 @@ class StepRewriter:
 
     def _replace(self, step: Any, store: str) -> bool:
         """Write the first successor that is defined for every row, and return whether there is one."""
-        for texts in (*self._successors(step.name, store), [step.name]):
+        successors = list(self._successors(step.name, store))
+        for texts in successors if former.is_former_sentence(step.name) else [*successors, [step.name]]:
             new_rows = [_cells_that_fit(step, texts, cells) for cells in self._cells()]
-            if None in new_rows:
-                continue
-            for row, cells in zip(self._rows, new_rows, strict=False):
-                self._write_row(row, cells or {})
-            if texts != [step.name]:
-                self._write_step(step, texts)
+            if None not in new_rows:
+                self._write(step, texts, new_rows)
+                return True
+        return self._replace_across_cells(step, store)
+
+    def _replace_across_cells(self, step: Any, store: str) -> bool:
+        """Replace a phrase that lies partly in an outline's step and partly in its only cell."""
+        headings = set(_PLACEHOLDER.findall(step.name)) & set(self._cells()[0])
+        if len(headings) != 1:
+            return False
+        (heading,) = headings
+        new_texts = []
+        for cells in self._cells():
+            old_text = _fill(step.name, cells)
+            candidates = [texts[0] for texts in self._successors(old_text, store) if len(texts) == 1]
+            if is_defined_as_written(_with_text(step, old_text)):
+                candidates = [old_text]
+            new_texts.append(next((text for text in candidates if _is_defined(step, text)), ""))
+        if not all(new_texts):
+            return False
+        # If the cell stays as it is, only the step changes. Otherwise the cell gets the words in which the rows differ.
+        old_cells = [cells[heading] for cells in self._cells()]
+        outlines = {text.replace(cell, f"<{heading}>", 1) for text, cell in zip(new_texts, old_cells, strict=True)}
+        if len(outlines) == 1 and f"<{heading}>" in next(iter(outlines)):
+            self._write_step(step, list(outlines))
             return True
-        return False
+        if self._uses_of_column[heading] > 1:  # another step needs the cells as they are
+            return False
+        words = [text.split() for text in new_texts]
+        common = 0
+        while common < min(map(len, words)) - 1 and len({row_words[common] for row_words in words}) == 1:
+            common += 1
+        outline = " ".join([*words[0][:common], f"<{heading}>"])
+        self._write(step, [outline], [{heading: " ".join(row_words[common:])} for row_words in words])
+        return True
+
+    def _write(self, step: Any, texts: Sequence[str], new_rows: Sequence[Cells | None]) -> None:
+        for row, cells in zip(self._rows, new_rows, strict=False):
+            self._write_row(row, cells or {})
+        if texts != [step.name]:
+            self._write_step(step, texts)
 
     def _why_not_replaced(self, step: Any, store: str) -> str:
         """Return what to do about a step of an earlier release, or "" if the step is not one."""
@@ -72,8 +109,11 @@ class StepRewriter:
                 if nearest := former.nearest_steps(spelling):
                     difference, steps = nearest
                     return f"In this release, {difference}." + (f" Closest steps:{_as_list(steps)}" if steps else "")
+            # A former phrase alone proves nothing: a team's action may have the same words.
+            is_former = former.is_former_sentence(text)
             for texts in self._successors(text, store or "<store>"):
-                return f"It has been reworded. Adapt this to your profile:{_as_list(texts)}"
+                if is_former or all(_is_defined(step, new_text) for new_text in texts):
+                    return f"It has been reworded. Adapt this:{_as_list(texts)}"
         return ""
 
     def _write_step(self, step: Any, texts: Sequence[str]) -> None:
@@ -124,7 +164,7 @@ def _with_text(step: Any, text: str) -> Step:
 
 
 def _fill(text: str, cells: Cells) -> str:
-    return re.sub("<([^<>]+)>", lambda match: cells.get(match[1], match[0]), text)
+    return _PLACEHOLDER.sub(lambda match: cells.get(match[1], match[0]), text)
 
 
 def _as_list(texts: Sequence[str]) -> str:

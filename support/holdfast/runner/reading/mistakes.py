@@ -12,7 +12,7 @@ from behave.model import Step
 from behave.step_registry import StepRegistry
 
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.runner.own_steps import is_defined_without_new_wordings, readings_of
+from holdfast.runner.own_steps import is_defined_as_written, readings_of
 from holdfast.runner.reading.spelling import normalize_units, spelling_variants
 
 _MIN_SIMILARITY = 0.75  # one wrong letter in four: "Than"
@@ -43,11 +43,10 @@ def steps_in_descriptions(features: Iterable[Any], step_registry: StepRegistry) 
         keywords = {word.strip().lower() for word in _keywords(feature, (*_STEP_TYPES, "and", "but"))}
         for element, line, text in _description_lines(feature):
             first, _, rest = text.partition(" ")
-            candidates = [
-                normalize_units(candidate) for candidate in (text, rest, *_texts_after_keyword(text, keywords))
-            ]
+            candidates = [normalize_units(candidate) for candidate in _texts_after_keyword(text, keywords)]
             if _can_have_steps(element):  # above a scenario the same words may well be prose
                 bare = _strip_markup(text)
+                candidates += [normalize_units(text), normalize_units(rest)]
                 candidates += spelling_variants(bare) + spelling_variants(bare.partition(" ")[2])
             if first.lower() in keywords and _is_step(spelling_variants(rest)[-1], step_registry):
                 yield f"{_not_run_message(element, line, text)} {_ADD_SCENARIO}"
@@ -139,10 +138,10 @@ def _not_run_message(element: Any, line: int, text: str) -> str:
 def _is_step(text: str, step_registry: StepRegistry) -> bool:
     """Return whether a text matches any Given, When or Then definition.
 
-    Synonyms and new wordings do not count, because a description may well say "No data is lost".
+    Synonyms do not count, because a description may well say "Nothing is lost".
     """
     steps = (Step("", 0, kind, kind, text) for kind in _STEP_TYPES)
-    return bool(text) and any(is_defined_without_new_wordings(step, step_registry) for step in steps)
+    return bool(text) and any(is_defined_as_written(step, step_registry) for step in steps)
 
 
 def _empty_scenario_errors(scenario: Any) -> Iterator[str]:

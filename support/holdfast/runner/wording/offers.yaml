@@ -1,5 +1,5 @@
 # Decides which examples of the shared steps are offered: by `holdfast steps`, in editors and as suggestions.
-# A step that is not offered still runs if a feature has it. All phrases are in the spelling of the examples.
+# A step that is not offered still runs if a feature has it.
 
 # An example with one of these phrases is offered only to a profile that meets the need. A need is what follows
 # `@needs.` in a tag, or a top-level key of the profile. `system` is met by a profile that promises a system's features.
@@ -38,7 +38,7 @@ needs:
   workloads: [a new version, a version, the deployment, the release, two pods, the second pod, every pod uses]
   web.job: [job, jobs]
   web.sign_in: [signed in, signed out]
-  web.write: [customers are writing, confirmed to customers]
+  web.write: [customers are writing, customers are saving data, confirmed to customers]
   web.https_address: [browsers]
   web.uses: [that it uses]
   web.dependency: [dependency]

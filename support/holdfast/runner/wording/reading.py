@@ -5,13 +5,9 @@ from __future__ import annotations
 import re
 from dataclasses import dataclass
 from functools import cached_property
-from itertools import chain
 from typing import Any
 
-from holdfast.runner.wording.words import rewordings
-
 PARAMETER = re.compile(r"\{(\w+)(?::(\w+))?\}")  # in a step's pattern; the groups are its name and its type
-_TARGET_TYPES = ("Victim", "Part", "Complete", "Load", "Role")
 
 
 @dataclass(frozen=True)
@@ -40,21 +36,6 @@ class Reading:
         values = self.values
         victim = values.get("victim")
         return not (isinstance(victim, Victim) and victim.why_unsupported(*fault_words_in(values)))
-
-    def without_synonyms(self) -> Reading:
-        """Return the reading with holdfast's own names for its targets, which are what a shipped feature means.
-
-        "the proxy" there is the entry `front`, even if a team's profile or plugin also has a target called "proxy".
-        """
-        types = dict(PARAMETER.findall(self.definition.pattern))
-        for argument in self.arguments:
-            if types.get(argument.name) not in _TARGET_TYPES:
-                continue
-            for name in chain.from_iterable(rewordings(argument.original)):
-                reading = Reading(self.definition, self.text[: argument.start] + name + self.text[argument.end :])
-                if self.definition.match(reading.text) and reading.is_supported():
-                    return reading
-        return self
 
     def match_for(self, written: str) -> Any:
         """Return behave's match, with the positions that its arguments have in the text as the author wrote it.

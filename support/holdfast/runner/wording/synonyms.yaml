@@ -1,62 +1,42 @@
 # The other words in which a step may be written. A key is a wording of holdfast's steps, and its list means the same.
-# This table is used only for a step that matches no definition as it stands.
+# This table is used only for a team's step that matches no definition as it stands.
 
 # ---- Words that may be replaced in any shipped step ----
 
-# The spellings that the shipped features and `holdfast steps` use.
-preferred:
-  an instance: a pod
-  instance: pod
-  instances: pods
-  machine: node
-  machines: nodes
-  leading: primary
-  leader: primary
-  copy of the: replica of the
-  one copy of the: a replica of the
-  a copy of the cache: a former primary of the cache
-  is silent: does not respond
-  to a copy: to a replica
-  freezes: hangs
-  stops answering: hangs
-  emptied for maintenance: drained
-  is released: is deployed
-  the name service: DNS
-  cache watcher: Sentinel
-  the watchdog of: Patroni on
-  front: proxy
-  entrance: ingress
-  figures: metrics
-  stores something that no customer is told about: stores unconfirmed writes
-
 words:
-  an instance: [one pod, one instance]
-  an instance of the cache watcher: [a Sentinel, one Sentinel]
-  every instance of the cache watcher: [every Sentinel]
-  cache watcher: [Sentinels]
-  the cache watcher: [Sentinel]
-  watcher: [Sentinel]
-  watchers: [Sentinels]
-  watchdog: [Patroni]
-  the watchdog: [Patroni]
-  name service: [DNS]
-  entrances: [ingresses]
-  leading: [master]
-  leader: [master]
-  released: [deployed]
-  processor: [CPU]
+  a pod: [an instance, one instance, one pod]
+  pod: [instance]
+  pods: [instances]
+  node: [machine]
+  nodes: [machines]
+  primary: [leader, leading, master]
+  leading scheduler: [primary scheduler, master scheduler]
+  replica of the: [copy of the]
+  a replica of the: [one copy of the, one replica of the]
+  a former primary of the cache: [a copy of the cache]
+  to a replica: [to a copy]
+  hangs: [freezes, stops answering]
+  does not respond: [is silent]
+  drained: [emptied for maintenance]
+  deployed: [released]
+  DNS: [the name service, name service]
+  from the DNS: [from DNS]
+  Patroni on: [the watchdog of, the Patroni of, Patroni of]
+  stores unconfirmed writes: [stores something that no customer is told about]
+  CPU: [processor]
+  metrics: [figures]
   customer: [user, visitor]
   customers: [users, visitors]
   website: [site]
   database: [db, DB, database server]
-  writing: [saving data]
+  # These keys are names in a profile.
+  a pod of the cache watcher: [a Sentinel, one Sentinel]
+  every pod of the cache watcher: [every Sentinel]
+  cache watcher: [Sentinel, Sentinels]
+  the cache watcher: [Sentinel]
+  watcher: [Sentinel]
+  front: [proxy]
   copier: [sync service]
-  the engine of this server: [the container engine of this server]
-  the way to this server: [the connection to this server]
-  the DNS server is as before: [the DNS server works again]
-  the entry of a scheduler is deleted from the database: [the leading scheduler loses its entry in the database]
-  the record of the work: [the record of the workflow]
-  the table of usage: [the usage table]
 
 # ---- Whole sentences, in a team's features ----
 #

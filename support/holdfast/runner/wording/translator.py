@@ -27,23 +27,20 @@ class Translator:
         self.names: set[str] = set()
         for profile in profiles:
             self.names.update(profile.entries, profile.stores, profile.web)
-        self._cache: dict[tuple[str, str, bool], list[Reading]] = {}
+        self._cache: dict[tuple[str, str], list[Reading]] = {}
 
     @cached_property
     def grammar(self) -> SentenceGrammar:
         """The grammar of whole sentences, with the names in the profiles."""
         return SentenceGrammar(profile_phrases(self.profiles), reserved_words(self.profiles))
 
-    def readings(self, step_type: str, text: str, *, shipped: bool = False) -> list[Reading]:
-        """Return the meanings of a step: none if it is undefined, and several if it is ambiguous.
-
-        A `shipped` feature must mean the same for every profile, so only its single words are replaced.
-        """
+    def readings(self, step_type: str, text: str) -> list[Reading]:
+        """Return the meanings of a step: none if it is undefined, and several if it is ambiguous."""
         if is_too_long(text):
             return []
-        key = (step_type, text, shipped)
+        key = (step_type, text)
         if key not in self._cache:
-            self._cache[key] = self._replace_words(step_type, text) if shipped else self._read(step_type, text)
+            self._cache[key] = self._read(step_type, text)
         return self._cache[key]
 
     def mentions_website(self, text: str) -> bool:

@@ -11,21 +11,6 @@ from holdfast.runner.wording.table import read_table
 _MAX_REPLACEMENTS = 5  # in one step; this bounds the search
 
 
-def preferred_spelling(text: str, names: Collection[str] = ()) -> str:
-    """Return a step's text in the words that the shipped features use. Quoted text and these names are kept."""
-    pattern, preferred = _preferred_words(frozenset(names))
-    return pattern.sub(lambda match: preferred.get(match[0], match[0]), text)
-
-
-@cache
-def _preferred_words(names: frozenset[str]) -> tuple[re.Pattern[str], dict[str, str]]:
-    """Return the replacements with their pattern. A name that shares a word with one is replaced by itself."""
-    preferred = read_table("synonyms")["preferred"]
-    words = set(re.findall(r"\w+", " ".join(preferred)))
-    preferred = preferred | {name: name for name in names if not words.isdisjoint(re.findall(r"\w+", name))}
-    return _phrase_pattern(preferred), preferred
-
-
 def rewordings(text: str, names: Collection[str] = ()) -> Iterable[list[str]]:
     """Yield all texts with one synonym replaced, then all with two, and so on. Quoted text and these names are kept."""
     replacements = _possible_replacements(text, names)
@@ -55,9 +40,8 @@ def _possible_replacements(text: str, names: Collection[str]) -> list[tuple[int,
 @cache
 def _synonyms() -> list[tuple[str, str]]:
     """Return every pair of a synonym and its meaning. The longest synonym comes first, and so wins."""
-    table = read_table("synonyms")
-    pairs = [(synonym, meaning) for meaning, synonym in table["preferred"].items()]
-    for meaning, synonyms in table["words"].items():
+    pairs: list[tuple[str, str]] = []
+    for meaning, synonyms in read_table("synonyms")["words"].items():
         pairs.extend((synonym, meaning) for synonym in synonyms)
     return sorted(pairs, key=lambda pair: -len(pair[0]))
 

@@ -54,7 +54,7 @@ class CutFrom(StrEnum):
 
     OTHERS = "others"  # the other pods of their own workload
     NETWORK = "network"
-    DNS = "name service"
+    DNS = "DNS"
 
 
 def cut_off_phrases(parts: Collection[str]) -> list[str]:

@@ -35,6 +35,7 @@ POD_LOSSES = {
     SHUT_DOWN: PodLoss.SHUTDOWN,
 }
 
+HANGS = "hangs"
 PACKET_FAULT_TEXT = "loses or delays packets"  # stands for the steps that give a percentage or a delay
 _NETWORK_TROUBLES = (f"{CUT_OFF}...", "loses ... % of its packets", "sends its packets ... late")
 
@@ -48,8 +49,6 @@ class Victim:
     troubles: Mapping[str, TimedFaultAction] = field(default_factory=dict)
     # Injects any network fault into the victim's pods. None if the victim is not a set of pods.
     aim: NetworkFaultInjector | None = None
-    # Whether a team's step pattern wins if it matches too. Set it for a new name, so that upgrades break no step.
-    yields: bool = False
     # For a part of a store: what steps call that store, and its name in the profile if the victim's name includes it.
     store_noun: str = ""
     store_name: str = ""
@@ -77,7 +76,7 @@ class Victim:
         action(world)
 
     def inject_timed(self, world: World, trouble: str, seconds: float) -> None:
-        """Inject the timed fault that a step text such as "freezes" names. Raise Unknown if it is not supported."""
+        """Inject the timed fault that a step text such as "hangs" names. Raise Unknown if it is not supported."""
         if reason := self.why_unsupported(trouble=trouble):
             raise Unknown(reason)
         if trouble in self.troubles:
@@ -225,7 +224,7 @@ def hits_of_step_arguments(world: World, /, **arguments: Any) -> Hits:
 def fault_words_in(arguments: Mapping[str, Any]) -> tuple[str, str]:
     """Return the phrase that names the fault in a step's parsed arguments, as (instantaneous fault, timed fault).
 
-    Examples are `("crashes", "")` and `("", "freezes")`. Both are empty if the step names no fault.
+    Examples are `("crashes", "")` and `("", "hangs")`. Both are empty if the step names no fault.
     """
     affects_packets = "share" in arguments or "late" in arguments
     implied_trouble = PACKET_FAULT_TEXT if affects_packets else ""

@@ -107,8 +107,8 @@ _DIVERGED = stored_action(write_to_former_primary).hitting(
 _PARTITIONED = incident_action(partition_application).hitting(Hit(means.PARTITION, Whom.ALL, hits.application))
 _WITHOUT_API = incident_action(cut_off_from_api).hitting(Hit(means.DROP, Whom.ALL, store(DATABASE)))
 VICTIMS = [
-    Victim("the watchdog of the leading database", troubles={"freezes": _MANAGER_FROZEN}),
-    Victim("the former leader", {"stores something that no customer is told about": _DIVERGED}),
+    Victim("Patroni on the primary database", troubles={"hangs": _MANAGER_FROZEN}),
+    Victim("the former primary", {"stores unconfirmed writes": _DIVERGED}),
     Victim("the application", troubles={"is cut off from the database": _PARTITIONED}),
     Victim("every database", troubles={"loses access to the Kubernetes API": _WITHOUT_API}),
 ]

@@ -19,7 +19,7 @@ _LOST_IN_TURN = stored_action(durability.lose_every_server).hitting(
     Hit(means.CRASH, Whom.PRIMARY, _SERVERS), Hit(means.KILL, Whom.IN_TURN, _SERVERS)
 )
 VICTIMS = [
-    Victim("a copy of the cache", {KILLED_WITHOUT_WARNING: _REPLICA_LOST}),
+    Victim("a former primary of the cache", {KILLED_WITHOUT_WARNING: _REPLICA_LOST}),
     Victim("every part of the cache", {KILLED_WITHOUT_WARNING: _ALL_LOST}),
     Victim("every cache server", {"is lost, one after the other": _LOST_IN_TURN}),
 ]

@@ -62,11 +62,11 @@ _DELETE = run(disruptions.delete_workload).hitting(
 _LOCK_OUT = run(disruptions.lock_out).hitting(_hit_in_test_namespace("API (delete)", "the platform's RoleBinding"))
 
 OWN = [
-    _lockable_victim("the record of the work", APPLICATION_DB, _lock_workflow_sql),
-    _lockable_victim("the table of usage", USAGE_DB, lambda _: "LOCK TABLE inference_fact"),
+    _lockable_victim("the record of the workflow", APPLICATION_DB, _lock_workflow_sql),
+    _lockable_victim("the usage table", USAGE_DB, lambda _: "LOCK TABLE inference_fact"),
     Victim("the whole cache", {"is emptied": run(_empty_cache).hitting(_FLUSHED)}),
     Victim("every service", {"is restarted": run(_restart_all_services).hitting(_RESTARTED)}),
-    Victim("an instance of the model", {"is killed without warning": _KILL}),
+    Victim("a pod of the model", {"is killed without warning": _KILL}),
     Victim("the model", {"is deleted from its cluster": _DELETE}),
     Victim(
         "the cluster",

@@ -6,13 +6,14 @@ Uses holdfast's internal modules, because the records and actions of those steps
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any
 
 from holdfast import Installation, Pod, ScenarioFaults, Workload, World
 from holdfast.checks import served
 from holdfast.checks.calls import proxy_faults
 from holdfast.checks.calls.proxy import find_proxy
+from holdfast.checks.victims import generic_victims
 from holdfast.checks.workloads import liveness, replacement
 from holdfast.plugin.faults import Hit, PodLoss, Victim, Whom, means, stored_action
 from holdfast.plugin.traffic import Attempt, Incident
@@ -46,6 +47,13 @@ def hanging_victim(name: str, workload: str) -> Victim:
     """Return a fault target for the step "<name> hangs", which freezes the main process of one pod of the workload."""
     hit = Hit(means.FREEZE_PROCESS, Whom.ONE, workload, liveness.FREEZE_S)
     return Victim(name, {"hangs": stored_action(liveness.freeze_main_process, workload).hitting(hit)})
+
+
+def pod_victims(name: str, workload: str) -> list[Victim]:
+    """Return "a pod of the <name>" and "every pod of the <name>", for a workload that the profile calls otherwise."""
+    shared = {victim.name: victim for victim in generic_victims([workload])}
+    phrases = ("a pod of the", "every pod of the")
+    return [replace(shared[f"{phrase} {workload}"], name=f"{phrase} {name}") for phrase in phrases]
 
 
 def latest_hang(world: World) -> liveness.HungProcess:

@@ -349,7 +349,7 @@ TRAFFIC_BY_ACTIVITY: Mapping[str, tuple[Callable[[Shop, float], Customers], floa
     "looking and buying": (start_browsing_and_sales, 25.0),
     "looking at goods": (start_browsing, 25.0),
     "looking at goods as usual": (start_browsing, 10.0),
-    "looking at goods at every instance": (start_browsing_at_pods, 5.0),
+    "looking at goods at every pod": (start_browsing_at_pods, 5.0),
 }
 
 

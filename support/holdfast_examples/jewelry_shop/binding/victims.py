@@ -1,4 +1,4 @@
-"""The fault targets that only the jewelry shop's features can name: its background workers."""
+"""The fault targets that only the jewelry shop's features can name."""
 
 from __future__ import annotations
 
@@ -12,6 +12,8 @@ _KILLED = Hit(means.KILL, Whom.ONE, WORKER)
 _CHILD_KILLED = Hit(Means.of(ChildKilled.spec), Whom.ONE, WORKER)
 
 OWN = [
+    *shared_faults.pod_victims("proxy", "front"),
+    *shared_faults.pod_victims("Sentinel", "cache watcher"),
     shared_faults.hanging_victim("a background worker", WORKER),
     # The "busy" worker is the one that runs the scenario's stock valuation.
     Victim(

@@ -278,8 +278,9 @@ OWN = [
         {
             "crashes": _scheduler_action(_crash_leader, means.CRASH),
             "is shut down": _scheduler_action(_shut_leader_down, means.DELETE),
+            "loses its entry in the database": run(_delete_leader_dns_entry).hitting(_DNS_ENTRY_HIT),
         },
-        {"freezes": _scheduler_action(_freeze_leader, means.FREEZE)},
+        {"hangs": _scheduler_action(_freeze_leader, means.FREEZE)},
     ),
     Victim("one scheduler", {_REPLACED: _scheduler_action(_replace_one_scheduler, _FORCED_DELETE)}),
     Victim(
@@ -290,10 +291,6 @@ OWN = [
             ),
             f"{_REPLACED} at once": _scheduler_action(_replace_schedulers_at_once, _FORCED_DELETE, Whom.ALL),
         },
-    ),
-    Victim(
-        "the entry of a scheduler",
-        {"is deleted from the database": run(_delete_leader_dns_entry).hitting(_DNS_ENTRY_HIT)},
     ),
     Victim(
         "a false scheduler with a certificate of another authority",
@@ -307,9 +304,9 @@ OWN = [
     ),
     Victim("the agent of this server", {"crashes": _server_action(_crash_agent, means.CRASH)}),
     Victim(
-        "the engine of this server",
+        "the container engine of this server",
         {"crashes": _server_action(partial(_disrupt_server, _engine_crash_fault), means.CRASH)},
-        {"freezes": _server_action(_freeze_engine, means.FREEZE_PROCESS)},
+        {"hangs": _server_action(_freeze_engine, means.FREEZE_PROCESS)},
     ),
     Victim(
         "this server", {_REPLACED: _server_action(partial(_disrupt_server, _forced_deletion_fault), _FORCED_DELETE)}
@@ -324,7 +321,7 @@ OWN = [
         {_CUT_OFF: _server_action(partial(_partition_server, both_ways=True), _PACKET_DROP)},
     ),
     Victim(
-        "the way to this server",
+        "the connection to this server",
         troubles={"is cut": _server_action(partial(_partition_server, both_ways=False), _PACKET_DROP)},
     ),
     Victim("a new server", {"joins": run(_add_server).hitting(_SCALE_UP_HIT)}),
@@ -333,7 +330,7 @@ OWN = [
         {
             "is stopped": run(stop_all, DNS, _MAX_FAULT_S).hitting(Hit(means.SCALE_DOWN, Whom.ALL, DNS, _MAX_FAULT_S)),
             "forgets every name": run(_empty_dns).hitting(Hit(means.RELEASE, Whom.WORKLOAD, DNS, _MAX_FAULT_S)),
-            "is as before": run(service_discovery.restore_dns).hitting(),
+            "works again": run(service_discovery.restore_dns).hitting(),
         },
     ),
 ]

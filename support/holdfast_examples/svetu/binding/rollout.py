@@ -30,7 +30,8 @@ STAGE_CHANGE_HITS = [
 # For each rollout stage that the features name: the feature flag, and the percentage of customers.
 STAGES: Mapping[str, tuple[str, str]] = {
     "switched off": ("false", "0"),
-    **{f"switched on at {share} %": ("true", f"{share}") for share in (0, 100)},
+    "switched on at 0 %": ("true", "0"),
+    "switched on at 100 %": ("true", "100"),
 }
 # Table cell -> the value that the setting gets.
 _FLAG_VALUES = {"on": "true", "off": "false"}

@@ -10,5 +10,6 @@ SYSTEM = System(
     own=MarketplaceSettings,
     installation=f"{__package__}.installation:Svetu",
     words=f"{__package__}.words:WORDS",
+    victims=f"{__package__}.victims:OWN",
     steps=["svetu_*steps.py"],
 )

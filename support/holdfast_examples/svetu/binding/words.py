@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterable, Mapping
 from functools import partial
 
@@ -18,12 +17,26 @@ _PEOPLE = (
     ("a direct caller", "direct callers", market.DIRECT),
 )
 
-
-def _third_person_singular(action: str) -> str:
-    """Conjugate the verbs of an action for a single user: "open a listing" becomes "opens a listing"."""
-    action = re.sub(r"(ask|open|change|remove)\b", r"\1s", action)
-    return re.sub(r"(search|publish)\b", r"\1es", action)
-
+# What one user does -> the key in `visits.ACTIONS`.
+_DEEDS = {
+    "opens a listing": "open a listing",
+    "opens five listings": "open five listings",
+    "opens an unknown listing": "open an unknown listing",
+    "opens a listing with pictures": "open a listing with pictures",
+    "opens a listing of a shop": "open a listing of a shop",
+    "opens and searches for a listing": "open and search for a listing",
+    "asks for the listings of a seller": "ask for the listings of a seller",
+    "searches for a listing": "search for a listing",
+    "publishes a listing": "publish a listing",
+    "publishes a listing without a price": "publish a listing without a price",
+    "changes a listing": "change a listing",
+    "changes a listing of somebody else": "change a listing of somebody else",
+    "changes, removes and publishes a listing": "change, remove and publish a listing",
+    "removes a listing": "remove a listing",
+    "publishes, opens, searches for, changes and removes a listing": (
+        "publish, open, search for, change and remove a listing"
+    ),
+}
 
 # Where the phrases are a list and not a mapping, each phrase is its own value.
 WORDS: Mapping[str, Mapping[str, object] | Iterable[str]] = {
@@ -42,7 +55,7 @@ WORDS: Mapping[str, Mapping[str, object] | Iterable[str]] = {
     "Credentials": access_checks.CREDENTIALS,
     "Who": {singular: kind for singular, _, kind in _PEOPLE},
     "People": {plural: kind for _, plural, kind in _PEOPLE} | {"people of every kind": market.MIXED},
-    "Deed": {_third_person_singular(action): action for action in visits.ACTIONS},
+    "Deed": _DEEDS,
     "Deeds": list(visits.ACTIONS),
     "Stage": rollout.STAGES,
 }

@@ -293,7 +293,7 @@ def test_a_selector_that_fits_no_pod_is_named(world: World, home: Home) -> None:
 
 def test_an_instance_of_the_website_is_one_of_each_workload_that_serves_it(world: World, home: Home) -> None:
     watch(world)
-    VICTIMS["an instance of the website"].inject_one_off(world, "is shut down")
+    VICTIMS["a pod of the website"].inject_one_off(world, "is shut down")
     assert [mutation for mutation in home.mutations if mutation.startswith("delete pods")] == [
         "delete pods front-0",
         "delete pods notes-0",
@@ -374,7 +374,7 @@ def test_autoscaling_is_promised_only_with_an_autoscaled_workload(tmp_path: Path
 @pytest.mark.parametrize("node_faults", [object(), None])
 def test_the_chosen_node_runs_a_pod_of_the_website(world: World, node_faults: Any) -> None:
     world.suite.platform = fake(node_faults=node_faults)
-    nodes.NODE_PREPARATIONS["an instance of the website"](world)
+    nodes.NODE_PREPARATIONS["a pod of the website"](world)
     machine = world.things.get(nodes.TargetNode)
     assert (machine.name, machine.missing_workloads, list(machine.pods)) == ("three", [], ["front", "server"])
 
