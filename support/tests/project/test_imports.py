@@ -38,7 +38,7 @@ _LAYER = {name: level for level, names in enumerate(_LAYERS) for name in names.s
 _TEMPLATE = "holdfast/commands/init/template/"  # a team's files, which use the public API
 _AGENT = "holdfast/observer/agent"  # runs in a pod without the library, so it lies below all layers
 _SEAM = "holdfast/plugin"
-_BEFORE_THE_SEAM = ("postgres", "redis")  # stores that use the library's internals
+_BEFORE_THE_SEAM = ("postgres",)  # stores that use the library's internals
 _IN_THE_OBSERVER = ("probe.py", "queries.py")
 _SHARED = ("common", "setups")  # folders beside the examples
 _EXAMPLE_WORDS = ("jewelry", "persys", "shops?", "sales?")  # beside their names and the ids of their promises
@@ -251,7 +251,7 @@ def beyond_the_seam(files: Files) -> Iterator[str]:
             elif package == "holdfast":
                 allowed = imported.is_relative_to(_SEAM) and (not in_pod or imported.is_relative_to(f"{_SEAM}/probe"))
             else:
-                allowed = in_pod or package in (*sys.stdlib_module_names, "pydantic", "yaml", "packaging")
+                allowed = in_pod or package in (*sys.stdlib_module_names, "hamcrest", "packaging", "pydantic", "yaml")
             if not allowed:
                 yield f"{path} imports {imported}"
 

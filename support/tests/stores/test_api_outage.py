@@ -7,9 +7,9 @@ from unittest import mock
 import pytest
 
 from holdfast.base.errors import Skipped, Unknown
+from holdfast.failover import api_outage
 from holdfast.kube import ApiError
 from holdfast.scenario.guards.pod_data.guard import restarts_container
-from holdfast.stores.postgres import api_outage
 from holdfast.stores.postgres.managers.patroni.rules import check_configuration
 from support.tests.fakes.faults_fakes import FakeCluster
 
@@ -47,13 +47,15 @@ def test_patroni_without_failsafe_mode_is_a_finding(size, value, found):
 def fault_for(monkeypatch, container, renewal=""):
     """Return the fault that the step injects into a database with this container, and the pod."""
     pod = {"spec": {"containers": [{"name": "postgres", **container}]}}
-    database = mock.MagicMock(**{"entry.container": "postgres", "manager.renewal.return_value": renewal})
+    database = mock.MagicMock(**{"entry.container": "postgres"})
     database.system.parts.pod_objects.return_value = [pod]
-    monkeypatch.setattr(api_outage, "postgres_of", lambda _: database)
+    monkeypatch.setattr(api_outage, "store_of", lambda *_: database)
     monkeypatch.setattr(api_outage, "api_endpoints", lambda _: [("10.96.0.1", 443)])
     for name in ("disturbances", "replace", "prepare_failover", "wait_until"):
         monkeypatch.setattr(api_outage, name, mock.MagicMock())
-    return api_outage.cut_off_from_api(mock.Mock(), 60.0).strike.call_args.args[0], pod
+    return api_outage.cut_off_from_api(mock.Mock(), "database", 60.0, lambda: renewal, list).strike.call_args.args[
+        0
+    ], pod
 
 
 @pytest.mark.parametrize(

@@ -161,19 +161,6 @@ def store(noun: str) -> WorkloadSelector:
     return lambda system: [system.store(noun).name]
 
 
-def store_with_companions(noun: str) -> WorkloadSelector:
-    """Return a function that lists a fault's targets: a store and its supporting workloads, such as Sentinels.
-
-    `noun` is what steps call the store, such as "cache".
-    """
-
-    def select(system: Installation) -> Sequence[str]:
-        selected = system.store(noun)
-        return [selected.name, *selected.entry.companions(selected.name)]
-
-    return select
-
-
 def website(system: Installation) -> Sequence[str]:
     """Return the names of the workloads that serve the website, in the order in which a request passes them."""
     return system.website_workloads

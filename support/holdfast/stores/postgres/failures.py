@@ -3,25 +3,24 @@
 from __future__ import annotations
 
 import secrets
+from collections.abc import Sequence
 from typing import cast
 
 from holdfast.base.errors import Skipped, Unknown
-from holdfast.clients.reachability import ConnectionTarget
+from holdfast.failover.api_outage import cut_off_from_api
+from holdfast.failover.application_partition import cut_off_application
 from holdfast.failover.failover import Failover, prepare_failover
 from holdfast.failover.failures import await_successor
 from holdfast.faults import means
 from holdfast.faults.means import Means
-from holdfast.faults.node_agent.fault import why_no_agent
-from holdfast.faults.policies import ConnectionKill, PolicyPartition
 from holdfast.faults.processes import ProcessesFrozen, why_cannot_freeze
 from holdfast.profiles.stores import DATABASE
-from holdfast.scenario.injection import disturbances, hits
+from holdfast.scenario.injection import hits
 from holdfast.scenario.injection.hits import Hit, Whom, store
 from holdfast.scenario.injection.injector import injector
 from holdfast.scenario.injection.victim import Victim, incident_action, stored_action
-from holdfast.scenario.platform.workloads import Workload
+from holdfast.scenario.platform.workloads import Pod
 from holdfast.scenario.world import World
-from holdfast.stores.postgres.api_outage import cut_off_from_api
 from holdfast.stores.postgres.cluster import postgres_of
 from holdfast.stores.postgres.divergence import DatabaseDiverged
 from holdfast.stores.postgres.failover import PostgresFailover
@@ -51,39 +50,23 @@ def freeze_failover_manager(world: World, seconds: float) -> Failover:
 
 
 def partition_application(world: World, seconds: float) -> Failover:
-    """Partition every application pod from every database member. The members can still reach each other.
+    """Partition every application pod from every database member."""
+    return cut_off_application(world, DATABASE, seconds, _disconnect_command, "sql")
 
-    Without the node agent, change the NetworkPolicies that admit the application, and terminate its connections.
-    """
-    incident, system = prepare_failover(world, DATABASE), world.installation
-    application, database = system.the(Workload, system.application), system.database
-    pods, members = application.ready_pods(), database.ready_pods()
-    if not why_no_agent(system.profile):
-        partition = disturbances.cut_off(database.name, seconds)(application, pods)
-        return incident.strike(partition, incident.budget("takeover"))
-    if database.system.namespace != system.namespace:  # the NetworkPolicies there are another team's
-        raise Skipped(f"the database is in another namespace, so {why_no_agent(system.profile)}")
+
+def _disconnect_command(pods: Sequence[Pod]) -> list[str]:
     addresses = ", ".join(f"'{pod.ip}'" for pod in pods)
     query = f"SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE host(client_addr) IN ({addresses})"  # noqa: S608 (addresses from the cluster)
-    psql = ["psql", "--no-psqlrc", "--host=/run/postgresql", "--username=postgres", f"--command={query}"]
-    fault = PolicyPartition(
-        places=[application.place(pod) for pod in pods],
-        source_labels=_selector_labels(application),
-        destinations=[ConnectionTarget(pod.name, pod.ip, database.entry.port, "sql") for pod in members],
-        destination_labels=_selector_labels(database),
-        connection_kills=[ConnectionKill(database.place(pod), psql) for pod in members],
-        seconds=seconds,
-    )
-    return incident.strike(fault, incident.budget("takeover"))  # this fault does not excuse an application restart
+    return ["psql", "--no-psqlrc", "--host=/run/postgresql", "--username=postgres", f"--command={query}"]
 
 
-def _selector_labels(workload: Workload) -> dict[str, str]:
-    """Return the workload's `matchLabels`, for a NetworkPolicy. Raise Unknown if it uses `matchExpressions`."""
-    system, entry = workload.system, workload.entry
-    selector = system.cluster.get(f"{entry.kind.lower()}s", entry.name, system.namespace)["spec"]["selector"]
-    if selector.get("matchExpressions"):
-        raise Unknown(f"holdfast cannot isolate {entry.name} with a NetworkPolicy: its selector uses matchExpressions")
-    return dict(selector["matchLabels"])
+def cut_members_off_from_api(world: World, seconds: float) -> Failover:
+    """Cut every member off from the Kubernetes API, in which its failover manager may keep the leader lease."""
+    database = postgres_of(world.installation)
+    manager = database.manager if database.entry.failover else None
+    read_renewal = getattr(manager, "renewal", str)
+    find_risks = getattr(manager, "api_outage_risks", list)
+    return cut_off_from_api(world, DATABASE, seconds, read_renewal, find_risks)
 
 
 def write_to_former_primary(world: World) -> Divergence:
@@ -105,7 +88,7 @@ _DIVERGED = stored_action(write_to_former_primary).hitting(
     Hit(Means.of(DatabaseDiverged.spec), Whom.FORMER, store(DATABASE))
 )
 _PARTITIONED = incident_action(partition_application).hitting(Hit(means.PARTITION, Whom.ALL, hits.application))
-_WITHOUT_API = incident_action(cut_off_from_api).hitting(Hit(means.DROP, Whom.ALL, store(DATABASE)))
+_WITHOUT_API = incident_action(cut_members_off_from_api).hitting(Hit(means.DROP, Whom.ALL, store(DATABASE)))
 VICTIMS = [
     Victim("Patroni on the primary database", troubles={"hangs": _MANAGER_FROZEN}),
     Victim("the former primary", {"stores unconfirmed writes": _DIVERGED}),

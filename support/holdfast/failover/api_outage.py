@@ -1,4 +1,4 @@
-"""Cuts all members of a PostgreSQL off from the Kubernetes API, as an outage of the control plane does.
+"""Cuts all members of a store off from the Kubernetes API, as an outage of the control plane does.
 
 The members still reach each other and their clients. The API server itself is not touched.
 """
@@ -12,14 +12,14 @@ from holdfast.base.errors import Skipped, Unknown
 from holdfast.base.explanation import Explanation
 from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.failover.failover import Failover, prepare_failover
+from holdfast.failover.led_store import store_of
 from holdfast.faults.node_agent.effects import PodsCutOff, bidirectional_rules
+from holdfast.findings.finding import Finding
 from holdfast.kube import ApiError, Cluster, Json
-from holdfast.profiles.stores import DATABASE
 from holdfast.scenario.incident import wait_until
 from holdfast.scenario.injection import disturbances
 from holdfast.scenario.judging.blame import attribute_to
 from holdfast.scenario.world import World
-from holdfast.stores.postgres.cluster import postgres_of
 
 _AFTERMATH_S = 20.0  # members race for the expired leader lease when the API is back: two of Patroni's default loops
 _MARGIN_S = 2.0  # the lease is read this long after the fault's start, and before its end
@@ -47,32 +47,37 @@ def api_endpoints(cluster: Cluster) -> list[tuple[str, int]]:
     return endpoints
 
 
-def cut_off_from_api(world: World, seconds: float) -> Failover:
+def cut_off_from_api(
+    world: World,
+    noun: str,
+    seconds: float,
+    read_renewal: Callable[[], str],
+    find_risks: Callable[[], Sequence[Finding]],
+) -> Failover:
     """Drop the packets between all members and the API, and wait until the members have got over its return.
 
     Without that wait, a later step would judge the first seconds, in which no failover manager has reacted yet.
+    `read_renewal` returns when the leader lease was last renewed, or "" if the store keeps none in the API.
+    `find_risks` returns the settings under which the store stops without the API.
     """
-    database = postgres_of(world.installation)
-    system = database.system
+    store = store_of(world.installation, noun)
+    system = store.system
     settings = disturbances.job_settings(system)
     endpoints = api_endpoints(system.cluster)
     packet_rules: list[Json] = []
     for address, port in endpoints:
         packet_rules.extend(bidirectional_rules(1, addresses=[address], other_ports=[port]))
 
-    # A healthy database takes the writes for the whole fault, so they keep their base rate.
+    # A healthy store takes the writes for the whole fault, so they keep their base rate.
     world.traffic.specification = replace(world.traffic.specification, dense_during_fault=False)
-    incident = prepare_failover(world, DATABASE)
+    incident = prepare_failover(world, noun)
     incident.missing = "missing after the Kubernetes API was back"
-    manager = database.manager if database.entry.failover else None
-    read_renewal: Callable[[], str] = getattr(manager, "renewal", str)
-    find_risks: Callable[[], list[str]] = getattr(manager, "api_outage_risks", list)
-    incident.known_downtime_causes = attribute_to(database.name, find_risks())
+    incident.known_downtime_causes = attribute_to(store.name, find_risks())
     if not read_renewal():  # no lease would show that the fault has missed
-        for pod_object in system.parts.pod_objects(database.name):
-            _require_known_api_host(pod_object, database.entry.container, endpoints)
+        for pod_object in system.parts.pod_objects(store.name):
+            _require_known_api_host(pod_object, store.entry.container, endpoints)
 
-    members = database.ready_pods()
+    members = store.ready_pods()
     names = [pod.name for pod in members]
     description = "cut off from the Kubernetes API"
     fault = PodsCutOff(settings, system.namespace, names, seconds, description, packet_rules, endpoints)
@@ -94,7 +99,7 @@ def _require_known_api_host(pod: Json, container: str, endpoints: Sequence[tuple
             continue
         if host not in addresses and not host.startswith("kubernetes.default"):
             raise Skipped(
-                "the database's pods set their own KUBERNETES_SERVICE_HOST, "
+                "the store's pods set their own KUBERNETES_SERVICE_HOST, "
                 "and holdfast blocks only the addresses of the Service default/kubernetes"
             )
 
@@ -106,7 +111,7 @@ def require_lease_not_renewed(world: World, read_renewal: Callable[[], str], fau
     at_start = read_renewal()
     wait_until(world, fault_ends_at - _MARGIN_S, reason)
     if read_renewal() != at_start and SYSTEM_CLOCK.now() < fault_ends_at:
-        headline = "The database renewed its leader lease during the fault, so it still reached the Kubernetes API."
+        headline = "The store renewed its leader lease during the fault, so it still reached the Kubernetes API."
         remedy = (
             "Check whether its pods use a proxy or another KUBERNETES_SERVICE_HOST, or whether one was replaced: "
             "holdfast blocks only the addresses of default/kubernetes, in the pods that ran at the start."
