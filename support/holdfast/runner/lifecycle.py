@@ -205,7 +205,6 @@ def reason_to_skip(suite: Suite, tags: set[str], subject: str = "") -> str:
 
 def begin_scenario(suite: Suite, tags: set[str], subject: str = "") -> World:
     """Create the `World` for a scenario. `subject` names the store or website to test, or is "" for the platform."""
-    suite.stop.close()  # an environment.py of release 0.1 does not close it after the previous scenario
     if tags & {"disruptive", "destructive"}:
         suite.stop.require_run_not_stopped()
     first_promise = next(iter(promise_ids(tags)), "none").replace("-", "").lower()

@@ -81,7 +81,7 @@ def test_another_profile_loads_none_of_these_stores_and_no_store_loads_its_clien
 import sys
 from holdfast.profiles import load_profile
 from holdfast.profiles.stores import KINDS
-load_profile("single").lacking("queue.failover")
+load_profile("single").unmet_need("queue.failover")
 print(*sys.modules)
 list(KINDS.values())
 print(*sys.modules)
