@@ -49,13 +49,17 @@ def generic_victims(workloads: Iterable[str], nouns: Sequence[str] = (DATABASE, 
     names = list(workloads)
     victims = [*_APPLICATION, *_NODES]
     for name in names:
-        victims.append(_one_pod_victim(name, name, name, {_STOPPED: _fault_action(means.STOP_ONE, Whom.ONE, name)}))
+        victims.append(
+            _one_pod_victim(name, name, name, {_STOPPED: _fault_action(stop_pods, means.STOP_ONE, Whom.ONE, name)})
+        )
     victims.extend(_all_pods_victim(name, name, name) for name in names)
     victims.extend(_disk_victim(name) for name in names)
     victims.extend(maintenance.victims(nouns))
     victims.append(rolling_drain.VICTIM)
     if CACHE in nouns:
-        victims.append(Victim("a Sentinel", troubles={_STOPPED: _fault_action(means.STOP_ONE, Whom.ONE, _sentinels)}))
+        victims.append(
+            Victim("a Sentinel", troubles={_STOPPED: _fault_action(stop_pods, means.STOP_ONE, Whom.ONE, _sentinels)})
+        )
     victims.extend(_WEBSITE)  # last, so that it overrides a workload that is also called "website"
     return victims
 
@@ -80,19 +84,19 @@ def _one_pod_victim(
     hang = Hit(means.FREEZE, Whom.ONE, backend, hung_pod.FREEZE_S)
     out_of_memory = Hit(means.EXHAUST, Whom.ONE, backend, pressure.MAX_FILLING_S)
     one_off_faults = {
-        KILLED_WITHOUT_WARNING: _fault_action(means.KILL, Whom.ONE, workloads),
-        SHUT_DOWN: _fault_action(means.DELETE, Whom.ONE, workloads),
-        RESTARTED: _fault_action(means.DELETE, Whom.ONE, workloads),
-        CRASHES: _fault_action(means.CRASH, Whom.ONE, backend),
+        KILLED_WITHOUT_WARNING: _fault_action(lose_pod, means.KILL, Whom.ONE, workloads),
+        SHUT_DOWN: _fault_action(lose_pod, means.DELETE, Whom.ONE, workloads),
+        RESTARTED: _fault_action(lose_pod, means.DELETE, Whom.ONE, workloads),
+        CRASHES: _fault_action(crash_pod, means.CRASH, Whom.ONE, backend),
         HANGS: stored_action(hang_pod, hang).hitting(hang),
         "runs out of memory": run(pressure.exhaust_memory, out_of_memory).hitting(out_of_memory),
     }
     timed_faults = {
         **extra_timed_faults,
-        HANGS: _fault_action(means.FREEZE, Whom.ONE, backend),
-        "is starved of CPU": _fault_action(means.STARVE, Whom.ONE, backend),
+        HANGS: _fault_action(freeze_pods, means.FREEZE, Whom.ONE, backend),
+        "is starved of CPU": _fault_action(pressure.starve_pod, means.STARVE, Whom.ONE, backend),
     }
-    network_fault = _fault_action(means.DROP, Whom.ONE, backend)
+    network_fault = _fault_action(disturb_pods, means.DROP, Whom.ONE, backend)
     return Victim(
         f"a pod of the {name}",
         one_off_faults,
@@ -106,15 +110,14 @@ def _all_pods_victim(name: str, workloads: str | WorkloadSelector, backend: str 
 
     A network fault hits the pods of the `backend`. Any other fault hits all pods of the `workloads`.
     """
-    one_off_faults = {}
-    for text, loss in POD_LOSSES.items():
-        hit = Hit(loss.means, Whom.ALL, workloads)
-        one_off_faults[text] = run(lose_all_pods, hit).hitting(hit)
-    timed_faults = {
-        HANGS: _fault_action(means.FREEZE, Whom.ALL, workloads),
-        _STOPPED: _fault_action(means.SCALE_DOWN, Whom.ALL, workloads),
+    one_off_faults = {
+        text: _fault_action(lose_all_pods, loss.means, Whom.ALL, workloads) for text, loss in POD_LOSSES.items()
     }
-    network_fault = _fault_action(means.DROP, Whom.ALL, backend)
+    timed_faults = {
+        HANGS: _fault_action(freeze_pods, means.FREEZE, Whom.ALL, workloads),
+        _STOPPED: _fault_action(stop_pods, means.SCALE_DOWN, Whom.ALL, workloads),
+    }
+    network_fault = _fault_action(disturb_pods, means.DROP, Whom.ALL, backend)
     return Victim(f"every pod of the {name}", one_off_faults, timed_faults, network_fault)
 
 
@@ -122,19 +125,21 @@ def _disk_victim(workload: str) -> Victim:
     """Define the fault target "the disk of a pod of the <workload>", which can be filled up."""
     return Victim(
         f"the disk of a pod of the {workload}",
-        troubles={"is full": _fault_action(means.FILL, Whom.ONE, workload)},
+        troubles={"is full": _fault_action(fill_volume, means.FILL, Whom.ONE, workload)},
     )
 
 
-def _fault_action(mechanism: Means, scope: Whom, workloads: str | WorkloadSelector) -> VictimAction:
-    """Return a step action that injects this kind of fault into one or all pods of the workloads."""
-    hit = Hit(mechanism, scope, workloads)
-    return run(_INJECTIONS[mechanism], hit).hitting(hit)
+def _fault_action(
+    inject: Callable[..., None], mechanism: Means, whom: Whom, workloads: str | WorkloadSelector
+) -> VictimAction:
+    """Return a table entry that declares a `Hit`, and passes the same one to `inject`."""
+    hit = Hit(mechanism, whom, workloads)
+    return run(inject, hit).hitting(hit)
 
 
 def lose_pod(world: World, hit: Hit) -> None:
     """Take down one pod of each workload in turn, by the means that the hit declares."""
-    loss = PodLoss.for_means(hit.means)
+    loss = PodLoss(hit.means)
     for name in hit.workloads(world.installation):
         world.things.put(replacement.take_down_pod(world, name, loss))
 
@@ -155,7 +160,7 @@ def lose_all_pods(world: World, hit: Hit) -> None:
         data_at_risk(world, name)
         workload = world.the(Workload, name)
         pods_by_workload[workload] = workload.ready_pods()
-    _lose_at_once(world, pods_by_workload, PodLoss.for_means(hit.means))
+    _lose_at_once(world, pods_by_workload, PodLoss(hit.means))
 
 
 def _lose_at_once(world: World, pods_by_workload: Mapping[Workload, Sequence[Pod]], loss: PodLoss) -> None:
@@ -205,15 +210,6 @@ def restore_power(world: World) -> None:
     injector(world).end_all()
 
 
-_INJECTIONS: Mapping[Means, Callable[..., None]] = {
-    **dict.fromkeys((means.KILL, means.DELETE), lose_pod),
-    **dict.fromkeys((means.SCALE_DOWN, means.STOP_ONE), stop_pods),
-    means.CRASH: crash_pod,
-    means.FREEZE: freeze_pods,
-    means.FILL: fill_volume,
-    means.STARVE: pressure.starve_pod,
-    means.DROP: disturb_pods,
-}
 _RESIZED = Hit(means.RESIZE, Whom.WORKLOAD, lambda system: [autoscaled_workload(system.profile)])
 _SCALE_TOO_LOW = stored_action(manual_scaling.scale_out_of_bounds, WrongSize.TOO_FEW).hitting(_RESIZED)
 _SCALE_TOO_HIGH = stored_action(manual_scaling.scale_out_of_bounds, WrongSize.TOO_MANY).hitting(_RESIZED)
@@ -221,7 +217,7 @@ _APPLICATION = [
     Victim(
         "the application",
         {"is set to one pod too few": _SCALE_TOO_LOW, "is set to one pod too many": _SCALE_TOO_HIGH},
-        aim=_fault_action(means.DROP, Whom.ALL, application),
+        aim=_fault_action(disturb_pods, means.DROP, Whom.ALL, application),
     ),
     Victim("the release", {"is withdrawn": run(rollout.roll_back_release).hitting()}),
 ]

@@ -6,8 +6,9 @@ the primary. The store builds the fault, for example in `Workload.lost`. Then `I
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import replace
+from enum import StrEnum
 
 from holdfast.base.errors import Skipped, Unknown
 from holdfast.base.explanation import Complaint
@@ -19,7 +20,6 @@ from holdfast.failover.health_checks import require_one_primary
 from holdfast.failover.led_store import store_of, switchover_fault, synchronous_replicas
 from holdfast.faults import means
 from holdfast.faults.base import Fault
-from holdfast.faults.choice import FaultChoice, unknown_choice
 from holdfast.faults.means import Means
 from holdfast.faults.node_agent.effects import ContainersFrozen, PodsCutOff
 from holdfast.faults.nodes import NodeFailure
@@ -58,7 +58,7 @@ _SUCCESSOR_POLL_S = 0.25  # short, because the second fault must come before red
 _MISSING_AFTER_NETWORK_FAULT = "missing after the network was restored"
 
 
-class ReplicaRole(FaultChoice):
+class ReplicaRole(StrEnum):
     """Which replica a fault hits."""
 
     SYNCHRONOUS = "synchronous"
@@ -100,20 +100,20 @@ def _members_victim(name: str, noun: str, whom: Whom, lose: VictimAction, hang: 
 
 def _primary_victim(noun: str) -> Victim:
     """Return the fault target "the primary database", with the faults that it supports."""
-    victim = _members_victim(
-        f"the primary {member_of(noun)}",
-        noun,
-        Whom.PRIMARY,
-        lose=incident_action(lose_leader, noun),
-        hang=incident_action(freeze, noun, Whom.PRIMARY),
-    )
-    losses = dict(victim.losses)
+
+    def action(mechanism: Means, inject: Callable[..., Incident], *arguments: object) -> VictimAction:
+        return incident_action(inject, noun, *arguments).hitting(_declare_store_fault(noun, mechanism, Whom.PRIMARY))
+
+    losses = {
+        "crashes": action(means.CRASH, lose_leader, PodLoss.CRASH),
+        "is killed without warning": action(means.KILL, lose_leader, PodLoss.KILL),
+        "is restarted": action(means.DELETE, lose_leader, PodLoss.SHUTDOWN),
+        "is shut down": action(means.DELETE, lose_leader, PodLoss.SHUTDOWN),
+    }
     if noun != CACHE:
-        losses["hands over to a replica"] = incident_action(request_switchover, noun).hitting(
-            _declare_store_fault(noun, means.SWITCHOVER, Whom.PRIMARY)
-        )
-    aim = incident_action(disturb_leader, noun).hitting(_declare_store_fault(noun, means.DROP, Whom.PRIMARY))
-    return replace(victim, losses=losses, aim=aim)
+        losses["hands over to a replica"] = action(means.SWITCHOVER, request_switchover)
+    troubles = {HANGS: action(means.FREEZE, freeze, Whom.PRIMARY)}
+    return Victim(f"the primary {member_of(noun)}", losses, troubles, aim=action(means.DROP, disturb_leader))
 
 
 def _primary_disk_victim(noun: str) -> Victim:
@@ -373,11 +373,6 @@ def await_successor(incident: Failover) -> str:
     return names[-1]
 
 
-def kill_all_members(world: World, noun: str) -> Incident:
-    """Kill and delete every member at the same moment. Their volumes stay."""
-    return lose_all_members(world, noun, PodLoss.KILL)
-
-
 def lose_all_members(world: World, noun: str, loss: PodLoss) -> Incident:
     """Take down every member at the same moment."""
     incident = prepare_store_incident(world, noun)
@@ -407,7 +402,7 @@ def restart_all_members(world: World, noun: str) -> None:
 
 def freeze(world: World, noun: str, whom: Whom, seconds: float) -> Failover:
     """Freeze the primary or all replicas. To freeze every member, use `freeze_members`."""
-    whom = _parse_whom(whom, supported=(Whom.PRIMARY, Whom.REPLICAS))
+    _require_supported(whom, supported=(Whom.PRIMARY, Whom.REPLICAS))
     incident = prepare_failover(world, noun)
     store = incident.store
     pods = [incident.leader] if whom is Whom.PRIMARY else store.followers()
@@ -425,7 +420,7 @@ def freeze(world: World, noun: str, whom: Whom, seconds: float) -> Failover:
 
 def freeze_members(world: World, noun: str, whom: Whom, seconds: float) -> Incident:
     """Freeze one member or all members, whatever their role."""
-    whom = _parse_whom(whom, supported=(Whom.ONE, Whom.ALL))
+    _require_supported(whom, supported=(Whom.ONE, Whom.ALL))
     incident = prepare_store_incident(world, noun)
     store = find_any_store(world.installation, noun)
     pods = store.ready_pods() if whom is Whom.ALL else [store.member_to_lose()]
@@ -445,11 +440,10 @@ def freeze_follower(world: World, noun: str, role: ReplicaRole, seconds: float) 
 
     If the store has no synchronous replica, the first replica by name stands in for it.
     """
-    role = ReplicaRole.parse(role)
     incident = prepare_failover(world, noun)
     replicas = _replicas_synchronous_first(incident)
     # The first replica is the synchronous one, so it never counts as the other one.
-    candidates = replicas[:1] if role is ReplicaRole.SYNCHRONOUS else replicas[1:]
+    candidates = replicas[:1] if role == ReplicaRole.SYNCHRONOUS else replicas[1:]
     if not candidates:
         names = ", ".join(pod.name for pod in replicas) or "none"
         raise Unknown(f"there is no {role} replica; replicas: {names}")
@@ -578,14 +572,6 @@ def switch_over_avoiding(world: World, avoided: set[str]) -> None:
     world.eventually(lambda _: world.installation.client_errors(), all_respond, FULL_RECOVERY_S, reason)
 
 
-# Compatibility: release 16cc32e4 took strings in place of a `Whom`. Its "primary" and "all" are rejected, because
-# 92e8eda2 froze the replicas for both. Either meaning would give the steps of one release a fault that they never had.
-_WHOM_BY_OLD_STRING = {"replicas": Whom.REPLICAS}
-
-
-def _parse_whom(value: Whom | str, supported: Sequence[Whom]) -> Whom:
-    """Convert a fault's target, given as an enum member or a legacy string. Raise Unknown unless it is supported."""
-    whom = _WHOM_BY_OLD_STRING.get(value) if isinstance(value, str) else value
-    if whom is None or whom not in supported:
-        raise unknown_choice(value, supported)
-    return whom
+def _require_supported(whom: Whom, supported: Sequence[Whom]) -> None:
+    if whom not in supported:
+        raise Unknown(f"this freeze does not support {whom}: pass {' or '.join(map(str, supported))}")

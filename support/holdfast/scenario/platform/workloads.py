@@ -9,17 +9,17 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from datetime import datetime
+from enum import Enum
 from typing import Protocol
 
 from holdfast.base.english import the
 from holdfast.base.errors import Skipped, Unknown
-from holdfast.base.explanation import Complaint
+from holdfast.base.explanation import Complaint, Explanation
 from holdfast.base.hosts import with_port
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Deadline
 from holdfast.faults import history, means
 from holdfast.faults.base import Fault
-from holdfast.faults.choice import FaultChoice, unknown_choice
 from holdfast.faults.crashes.sigkill import PodsCrashed, PodsKilled, ProcessesKilled
 from holdfast.faults.means import Means
 from holdfast.faults.node_agent.effects import ContainersFrozen
@@ -46,33 +46,17 @@ from holdfast.profiles.workload import WorkloadSection
 from holdfast.scenario.platform import grpc_health
 
 
-class PodLoss(FaultChoice):
-    """How a pod is lost. `Workload.lost` builds the fault.
+class PodLoss(Enum):
+    """How a pod is lost. `Workload.lost` builds the fault."""
 
-    Go by the names. The values are the strings of earlier releases, and do not match the features' words.
-    """
-
-    CRASH = "killed"  # "crashes": SIGKILL, and the container restarts in the same pod
-    KILL = "deleted"  # "is killed without warning": SIGKILL, then the pod is deleted and must be replaced
-    SHUTDOWN = "deleted gently"  # "is shut down": the pod is deleted with its grace period
+    CRASH = means.CRASH  # "crashes": SIGKILL, and the container restarts in the same pod
+    KILL = means.KILL  # "is killed without warning": SIGKILL, then the pod is deleted and must be replaced
+    SHUTDOWN = means.DELETE  # "is shut down": the pod is deleted with its grace period
 
     @property
     def means(self) -> Means:
-        """The fault mechanism that takes a pod down in this way: crashing its processes, killing it or deleting it."""
-        return {PodLoss.CRASH: means.CRASH, PodLoss.KILL: means.KILL, PodLoss.SHUTDOWN: means.DELETE}[self]
-
-    @classmethod
-    def for_means(cls, declared: Means) -> PodLoss:
-        """Convert a fault mechanism (crash, kill or delete) to its `PodLoss` member. Raise Unknown for any other."""
-        for loss in cls:
-            if loss.means == declared:
-                return loss
-        raise unknown_choice(declared.mechanism, cls)
-
-    @classmethod
-    def _missing_(cls, value: object) -> PodLoss | None:
-        """Accept "crashed" as an alias of `CRASH`, for compatibility with earlier releases."""
-        return cls.CRASH if value == "crashed" else None
+        """The mechanism to name in a `Hit`."""
+        return self.value
 
 
 class Workload:
@@ -87,13 +71,15 @@ class Workload:
 
     # Faults. These methods only build a fault; the scenario's `Injector` injects it.
 
-    def lost(self, pod: Pod, loss: PodLoss | str = PodLoss.SHUTDOWN) -> Fault:
+    def lost(self, pod: Pod, loss: PodLoss = PodLoss.SHUTDOWN) -> Fault:
         """Return a fault that takes this pod down, without injecting it.
 
         `loss` chooses a process crash, a forced kill or a graceful shutdown. Raise Unknown for any other value.
         """
-        pod_loss = PodLoss.parse(loss)
-        match pod_loss:
+        if loss not in list(PodLoss):
+            headline = f'A step asked to take a pod down with the unsupported value "{loss}". No fault was injected.'
+            raise Unknown(Explanation(headline, remedies=["Pass PodLoss.CRASH, PodLoss.KILL or PodLoss.SHUTDOWN."]))
+        match loss:
             case PodLoss.CRASH:
                 return ProcessesKilled(self.place(pod), self.processes)
             case PodLoss.KILL:

@@ -32,6 +32,7 @@ from holdfast.stores.redis.writer import remove
 _RECOVERY_TIMEOUT_S = 90.0  # longer than promised, so that a late recovery can be measured
 _VALUE_TTL_S = 300.0  # long enough for the value to outlast four server losses of a minute each
 _TTL_TOLERANCE_S = 3.0  # TTLs are reported in whole seconds, and node clocks differ a little
+_CRASHED, _DELETED = "crashed", "deleted"  # what the report says of a lost server
 
 
 @dataclass(frozen=True, slots=True)
@@ -239,8 +240,6 @@ def _lose_server(world: World, stored: StoredValue, name: str, pod_loss: PodLoss
     if pod is None:
         raise Unknown(f"the server {name} no longer exists, so the fault cannot be injected: {view}")
     was_master = view.master is not None and view.master.pod.name == name
-    # The report, and plugins that override `lost`, recognise this crash by the word "crashed".
-    loss_kind = "crashed" if pod_loss is PodLoss.CRASH else pod_loss
     is_first = pod_loss is PodLoss.CRASH  # only the first loss is subject to all guards
     started_at = SYSTEM_CLOCK.now()
     faults.inject_once(redis_of(system).lost(pod, pod_loss), [pod], alongside=not is_first)
@@ -248,6 +247,7 @@ def _lose_server(world: World, stored: StoredValue, name: str, pod_loss: PodLoss
     recovery_s = None if problem else SYSTEM_CLOCK.now() - started_at
     server_readings = _read_from_all_servers(system, stored)
     client_reading = stored.client.show(world, stored.value)
+    loss_kind = _CRASHED if pod_loss is PodLoss.CRASH else _DELETED
     return ServerLoss(name, loss_kind, was_master, recovery_s, problem, server_readings, client_reading)
 
 
@@ -341,7 +341,7 @@ def _require_complete_evidence(result: ServerLosses) -> None:
     """Raise Unknown unless every server, including a master, was killed and read before the test value expired."""
     if not any(loss.was_master for loss in result.losses):
         raise Unknown("the faults hit only replicas, so they do not show whether the master keeps its data")
-    killed = {loss.server for loss in result.losses if PodLoss.parse(loss.loss_kind) is PodLoss.KILL}
+    killed = {loss.server for loss in result.losses if loss.loss_kind == _DELETED}
     if len(killed) < result.server_count:
         raise Unknown(f"not every server was killed, so the test is incomplete: {result}")
     if any(len(loss.server_readings) != result.server_count for loss in result.losses):
