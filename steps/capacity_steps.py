@@ -48,7 +48,7 @@ def application_has_grown(context: BehaveContext, limit: Duration) -> None:
 
 
 @then("the extra pods are stopped within {limit:Duration} after the rush")
-def extra_instances_are_stopped(context: BehaveContext, limit: Duration) -> None:
+def extra_pods_are_stopped(context: BehaveContext, limit: Duration) -> None:
     """The workload scales down to its minimum in time and stays there, without going lower or rising again."""
     load_peak.assert_scaled_down(context.world, limit)
     expect(

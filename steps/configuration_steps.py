@@ -13,20 +13,20 @@ from holdfast.scenario.world import BehaveContext
 
 
 @when("a pod that {demand:Demand} is started")
-def program_is_started(context: BehaveContext, demand: str) -> None:
+def pod_is_started(context: BehaveContext, demand: str) -> None:
     """Test the namespace's quota by trying to create a pod with these CPU and memory needs. The pod never runs."""
     context.world.things.put(quota.try_to_create_pod(context.world, demand))
 
 
 @then("the refused pod does not exist")
-def nothing_of_it_remains(context: BehaveContext) -> None:
+def refused_pod_does_not_exist(context: BehaveContext) -> None:
     """The attempt to create a pod that must be rejected has left no pod in the cluster."""
     attempt = context.world.things.get(quota.AdmissionAttempt)
     expect(attempt, quota.has_left_nothing(), "A pod that should have been rejected exists in the cluster")
 
 
 @then("the pod gets the default CPU and memory that the profile lists")
-def program_gets_agreed_share(context: BehaveContext) -> None:
+def pod_gets_default_resources(context: BehaveContext) -> None:
     """A pod that sets no resource requests or limits gets the defaults that the profile lists."""
     attempt = context.world.things.get(quota.AdmissionAttempt)
     matcher = quota.has_default_resources(context.suite.profile)
@@ -49,7 +49,7 @@ def no_secret_can_be_read(context: BehaveContext, place: str) -> None:
 
 
 @then("every pod uses {what:Used}")
-def every_instance_uses(context: BehaveContext, what: str) -> None:
+def every_pod_uses(context: BehaveContext, what: str) -> None:
     """Every running pod has the current settings, or gets its password from the expected source."""
     uses.assert_pods_use(context.world, what)
 

@@ -48,7 +48,7 @@ def every_request_reaches_the_application(context: BehaveContext) -> None:
 
 
 @then("every running pod has served at least one request")
-def every_instance_has_served(context: BehaveContext) -> None:
+def every_pod_has_served(context: BehaveContext) -> None:
     """Every pod of the proxy and of the application has received at least one of the requests."""
     request_logs.assert_every_pod_served(context.world)
 

@@ -67,7 +67,7 @@ def _hits_of_late_calls(_: World, service: str, span: Duration, **__: object) ->
 
 
 @given("{load:Load} runs on a node that may be switched off", hits=hits_of_step_arguments)
-def machine_carries_load(context: BehaveContext, load: Callable[[World], None]) -> None:
+def load_runs_on_expendable_node(context: BehaveContext, load: Callable[[World], None]) -> None:
     """Choose the node that a later step will fail. If needed, move the named pods or the database primary there."""
     load(context.world)
 
@@ -92,7 +92,7 @@ def used_store_crashes(context: BehaveContext, store: str, name: str) -> None:
 
 
 @when('the {store:Store} "{name}" that it uses does not respond for {span:Duration}', hits=_hits_of_silence)
-def used_store_is_silent(context: BehaveContext, store: str, name: str, span: Duration) -> None:
+def used_store_does_not_respond(context: BehaveContext, store: str, name: str, span: Duration) -> None:
     """Drop all packets between the website and a store that keeps running."""
     inject_timed_fault(context.world, lambda: silence.cut_off_from_store(context.world, span, name, store))
 

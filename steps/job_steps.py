@@ -21,7 +21,7 @@ def workers_are_killed(context: BehaveContext) -> None:
 
 
 @when("the workers are replaced by a new version in the middle of a job", hits=[interruption.RELEASE])
-def workers_are_released(context: BehaveContext) -> None:
+def workers_are_replaced(context: BehaveContext) -> None:
     """Roll out the workers while a job is running, and wait until the last old pod has terminated."""
     context.world.things.put(interruption.restart_workers(context.world))
 

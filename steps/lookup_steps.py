@@ -73,25 +73,25 @@ def trace_shows_each_service(context: BehaveContext, limit: Duration) -> None:
 
 
 @then("the {store:Store} has exactly one primary")
-def there_is_one_leader(context: BehaveContext, store: str) -> None:
+def store_has_one_primary(context: BehaveContext, store: str) -> None:
     """All members of the store, and all records of its leadership, name the same primary."""
     health_checks.require_one_primary(context.world, store_with_primary(context.world, store))
 
 
 @then("the address of the {store:Store} always leads to its primary")
-def address_leads_to_leader(context: BehaveContext, store: str) -> None:
+def address_leads_to_primary(context: BehaveContext, store: str) -> None:
     """Each of several new connections to an external database or cache reaches a writable primary."""
     external_store.require_primary_at_address(store_with_primary(context.world, store))
 
 
 @then("every replica of the {store:Store} follows the primary")
-def all_others_copy_it(context: BehaveContext, store: str) -> None:
+def every_replica_follows(context: BehaveContext, store: str) -> None:
     """No replica is missing or lagging, and the failover manager knows every member."""
     health_checks.require_replicas_follow(context.world, store_with_primary(context.world, store))
 
 
 @then("the {store:Store} is configured to keep all confirmed data when its primary fails")
-def its_loss_costs_no_data(context: BehaveContext, store: str) -> None:
+def store_keeps_data_when_primary_fails(context: BehaveContext, store: str) -> None:
     """The settings ensure that every write which the primary confirms is also on a replica or on disk."""
     health_checks.require_safe_settings(context.world, store_with_primary(context.world, store))
 
@@ -109,13 +109,13 @@ def servers_are_there(context: BehaveContext, store: str) -> None:
 
 
 @then("the {store:Store} is configured to keep all confirmed data when one server fails")
-def loss_of_one_costs_no_data(context: BehaveContext, store: str) -> None:
+def store_keeps_data_when_one_server_fails(context: BehaveContext, store: str) -> None:
     """The settings ensure that every confirmed write is on a second member, or on disk if there is only one."""
     health_checks.require_safe_settings(context.world, store_with_servers(context.world, store), "one server")
 
 
 @then("the {store:Store} has {copies:Count} replicas that follow the primary")
-def copies_follow_it(context: BehaveContext, copies: int, store: str) -> None:
+def store_has_replicas(context: BehaveContext, copies: int, store: str) -> None:
     """This many replicas are in sync with the primary, so that each could take over."""
     inspected = store_with_primary(context.world, store)
     timeout = context.suite.limits.at_rest

@@ -51,7 +51,7 @@ def no_part_restarts(context: BehaveContext, span: Duration) -> None:
 
 
 @then("each internal address leads to all of its ready pods, and to no others")
-def each_address_leads_to_working_instances(context: BehaveContext) -> None:
+def each_address_leads_to_ready_pods(context: BehaveContext) -> None:
     """The endpoints of each Service are exactly its ready pods."""
     addresses = inspect_system(context.world, readiness.InternalAddresses, readiness.read_service_endpoints).addresses
     expect(addresses, services.have_ready_endpoints(), "A Service does not route to exactly the pods that are ready")

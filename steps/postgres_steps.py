@@ -35,7 +35,7 @@ def remaining_replica_is_synchronous(context: BehaveContext) -> None:
 
 
 @then("every replica has the new data within {limit:Duration}")
-def copies_are_fresh(context: BehaveContext, limit: Duration) -> None:
+def replicas_have_new_data(context: BehaveContext, limit: Duration) -> None:
     """The latest write can be read from every replica in time."""
     replica_checks.require_replicas_current(context.world, limit)
 
@@ -52,14 +52,14 @@ def disk_cannot_be_filled(context: BehaveContext) -> None:
 
 
 @then("the replicas refuse direct writes")
-def copies_refuse_changes(context: BehaveContext) -> None:
+def replicas_refuse_writes(context: BehaveContext) -> None:
     """Every replica rejects a direct write because it is read-only."""
     attempts = replica_checks.try_to_write_to_followers(context.world.installation)
     expect(attempts, replica_checks.are_refused_as_read_only(), "A replica of the database accepts writes")
 
 
 @given("a client on this node keeps writing to the primary database")
-def somebody_writes_beside_leader(context: BehaveContext) -> None:
+def client_writes_to_primary(context: BehaveContext) -> None:
     """Start a client on the primary's node that keeps writing to the primary, even during a network partition."""
     system = context.world.installation
     writer.start_member_writer(system, context.world.traffic, system.database.leading_pod())
@@ -78,25 +78,25 @@ def backup_is_restored(context: BehaveContext) -> None:
 
 
 @then("the restored database accepts writes within {limit:Duration}")
-def copy_answers(context: BehaveContext, limit: Duration) -> None:
+def restored_database_accepts_writes(context: BehaveContext, limit: Duration) -> None:
     """The restored database runs independently and accepts writes within the limit."""
     context.world.things.get(drill.StartedRestore).require_within_rto(limit)
 
 
 @then("the restored database accepts writes within the time that the profile allows")
-def copy_answers_as_agreed(context: BehaveContext) -> None:
+def restored_database_accepts_writes_in_time(context: BehaveContext) -> None:
     """The restored database runs independently and accepts writes within the time that the profile sets."""
     context.world.things.get(drill.StartedRestore).require_within_rto()
 
 
 @then("the restored database has lost at most the last {limit:Duration} of data")
-def copy_has_everything(context: BehaveContext, limit: Duration) -> None:
+def restored_database_has_lost_at_most(context: BehaveContext, limit: Duration) -> None:
     """The restore lost no table's contents and no write older than this, and the backup schedule ensures that."""
     context.world.things.get(drill.StartedRestore).require_within_rpo(limit)
 
 
 @then("the restored database has lost no more data than the profile allows")
-def copy_has_what_was_agreed(context: BehaveContext) -> None:
+def restored_database_has_lost_no_more_than_allowed(context: BehaveContext) -> None:
     """The restored database has all confirmed writes, except for the recent period that the profile allows."""
     context.world.things.get(drill.StartedRestore).require_within_rpo()
 

@@ -40,7 +40,7 @@ def used_store_is_failed_over(context: BehaveContext, store: str, name: str) -> 
 
 
 @then("the {store:Store} accepts writes again within the time that the profile allows")
-def store_accepts_data_in_time(context: BehaveContext, store: str) -> None:
+def store_accepts_writes_in_time(context: BehaveContext, store: str) -> None:
     """The downtime during the provider's failover was no longer than `back_within_s` in the profile."""
     provider.require_writes_resume_in_time(context.world, store)
 

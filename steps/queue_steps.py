@@ -17,7 +17,7 @@ def messages_are_sent(context: BehaveContext, store: str) -> None:
 
 
 @given("a consumer reads the messages from the {store:Store}")
-def reader_takes_messages(context: BehaveContext, store: str) -> None:
+def consumer_reads_messages(context: BehaveContext, store: str) -> None:
     """Start a consumer that reads only holdfast's test messages, and reconnects when necessary."""
     readers.start_consuming(context.world, store)
 
@@ -29,7 +29,7 @@ def messages_are_accepted_again(context: BehaveContext, store: str, limit: Durat
 
 
 @then("consumers of the {store:Store} get messages again within {limit:Duration}")
-def readers_get_messages_again(context: BehaveContext, store: str, limit: Duration) -> None:
+def consumers_get_messages_again(context: BehaveContext, store: str, limit: Duration) -> None:
     """Consumers never waited longer than the limit for a new message."""
     readers.require_deliveries_resume(context.world, store, limit)
 

@@ -35,31 +35,31 @@ def customers_are_back_after(context: BehaveContext, are_back: str, limit: Durat
 
 
 @then("a new primary {store:Member} is elected")
-def another_member_leads(context: BehaveContext, store: str) -> None:
+def new_primary_is_elected(context: BehaveContext, store: str) -> None:
     """A replica has taken over and has confirmed new data."""
     failover.require_promotion(context.world, None, store)
 
 
 @then("a new primary {store:Member} is elected within {limit:Duration}")
-def another_member_leads_in_time(context: BehaveContext, store: str, limit: Duration) -> None:
+def new_primary_is_elected_in_time(context: BehaveContext, store: str, limit: Duration) -> None:
     """A replica has taken over and has confirmed new data, within the limit after the failure."""
     failover.require_promotion(context.world, limit, store)
 
 
 @then("the {store:Store} accepts writes again within {limit:Duration}")
-def store_accepts_data_again(context: BehaveContext, store: str, limit: Duration) -> None:
+def store_accepts_writes_again(context: BehaveContext, store: str, limit: Duration) -> None:
     """Writes succeed again in time after the fault. If a cache lost its replicas, the time starts at their return."""
     failover.require_writes_resume(context.world, store, limit)
 
 
 @then("the {store:Member} that is cut off stops confirming writes within {limit:Duration}")
-def cut_off_leader_stops(context: BehaveContext, store: str, limit: Duration) -> None:
+def cut_off_member_stops_confirming(context: BehaveContext, store: str, limit: Duration) -> None:
     """The isolated member confirms no more writes, even to a client that still has a connection to it."""
     isolated_member.require_confirmations_stop(context.world, store, limit)
 
 
 @then("the node is empty within {limit:Duration}")
-def machine_is_empty(context: BehaveContext, limit: Duration) -> None:
+def node_is_empty(context: BehaveContext, limit: Duration) -> None:
     """Every pod of the system has left the node, so nothing blocks its maintenance."""
     maintenance.assert_node_drained(context.world, limit)
 
@@ -79,7 +79,7 @@ def there_was_one_at_most(context: BehaveContext, role: str) -> None:
 
 
 @then("the {part:Complete} is healthy again within {limit:Duration}")
-def part_is_complete_again(context: BehaveContext, part: str, limit: Duration) -> None:
+def part_is_healthy_again(context: BehaveContext, part: str, limit: Duration) -> None:
     """All of the part's pods are there and work, including those that the failure hit."""
     full_recovery.assert_fully_recovered(context.world, part, limit)
 
@@ -106,7 +106,7 @@ def keepsake_is_still_there(context: BehaveContext, kept: Callable[[World], Comp
 
 
 @then("no pod of the {part:Part} has restarted")
-def no_instance_has_restarted(context: BehaveContext, part: str) -> None:
+def no_pod_has_restarted(context: BehaveContext, part: str) -> None:
     """No pod that was ready before the fault has been removed, replaced or restarted."""
     pods = served.find_restarted_pods(incident_of(context.world), part)
     expect(pods, served.were_not_restarted(), f"A pod of the {part} did not keep running")
@@ -119,7 +119,7 @@ def website_was_not_restarted(context: BehaveContext) -> None:
 
 
 @then("no pod of the application was taken out of service")
-def no_instance_was_taken_out(context: BehaveContext) -> None:
+def no_pod_was_taken_out(context: BehaveContext) -> None:
     """The number of pods that receive requests was never lower than before the failure."""
     removals = served.find_pods_out_of_service(incident_of(context.world))
     expect(

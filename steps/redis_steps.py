@@ -12,7 +12,7 @@ from holdfast.stores.redis import durability, external, failover, memory
 
 
 @then("the cache refuses writes within {limit:Duration}")
-def cache_refuses_data(context: BehaveContext, limit: Duration) -> None:
+def cache_refuses_writes(context: BehaveContext, limit: Duration) -> None:
     """While all replicas are frozen, the primary rejects writes and stores none of them."""
     writes = failover.collect_writes_without_replica(context.world, limit)
     expect(writes, failover.rejects_unreplicated_writes(), "The cache accepted writes while it had no replica")
@@ -25,7 +25,7 @@ def value_is_kept(context: BehaveContext) -> None:
 
 
 @then("no cache server has dropped data because its memory was full")
-def nothing_is_thrown_away(context: BehaveContext) -> None:
+def no_data_was_dropped(context: BehaveContext) -> None:
     """No server has evicted a key since it started, and each has memory to spare."""
     memory_usage = external.read_cache_memory(context.world.installation)
     expect(memory_usage, memory.evicts_no_keys(), "The cache has too little memory for its data")

@@ -16,7 +16,7 @@ from holdfast.scenario.world import BehaveContext, World
 
 
 @when("{release:Release} is deployed", hits=hits_of_step_arguments)
-def version_is_released(context: BehaveContext, release: Callable[[World], rollout.Release]) -> None:
+def version_is_deployed(context: BehaveContext, release: Callable[[World], rollout.Release]) -> None:
     """Start the rollout of a new version, which may be a deliberately broken one."""
     context.world.things.put(release(context.world))
 
@@ -31,19 +31,19 @@ def maintenance_tries(context: BehaveContext) -> None:
 
 
 @then("the deployment is complete within {limit:Duration}")
-def release_is_complete(context: BehaveContext, limit: Duration) -> None:
+def deployment_is_complete(context: BehaveContext, limit: Duration) -> None:
     """Kubernetes reports in time that the rollout has replaced all pods."""
     change.assert_deployment_complete(context.world, limit)
 
 
 @then("the deployment is reported as stuck within {limit:Duration}")
-def release_is_stuck(context: BehaveContext, limit: Duration) -> None:
+def deployment_is_stuck(context: BehaveContext, limit: Duration) -> None:
     """Kubernetes reports in time that the rollout is stuck. Until then, enough old pods keep serving."""
     rollout.assert_rollout_stuck(context.world, limit)
 
 
 @then("the hanging pod receives no more requests after {limit:Duration}")
-def instance_is_out_of_service(context: BehaveContext, limit: Duration) -> None:
+def hanging_pod_gets_no_requests(context: BehaveContext, limit: Duration) -> None:
     """Within the limit, the hung pod stops receiving requests, and only the other pods get them."""
     hung_pod.assert_out_of_service(context.world, limit)
 
@@ -56,7 +56,7 @@ def others_served(context: BehaveContext) -> None:
 
 
 @then("the second pod keeps running until the first one is replaced")
-def one_instance_at_a_time(context: BehaveContext) -> None:
+def second_pod_keeps_running(context: BehaveContext) -> None:
     """For each workload, the first eviction was allowed, and the second was refused until the pod was replaced."""
     evictions = context.world.things.get(replacement.EvictionResults)
     expect(

@@ -64,13 +64,13 @@ def nobody_waited(context: BehaveContext, limit: Duration) -> None:
 
 
 @then("no requests fail")
-def no_customer_was_turned_away(context: BehaveContext) -> None:
+def no_requests_fail(context: BehaveContext) -> None:
     """Every request since the first fault or change got the expected response."""
     failed_requests.assert_no_failures(context.world)
 
 
 @then("at most {share:Percent} of requests fail")
-def few_customers_were_turned_away(context: BehaveContext, share: Decimal) -> None:
+def few_requests_fail(context: BehaveContext, share: Decimal) -> None:
     """At most this share of the requests since the first fault or change has failed."""
     failed_requests.assert_error_rate(context.world, share)
 
@@ -94,7 +94,7 @@ def customers_waited_longer(context: BehaveContext, least: Duration, most: Durat
 
 
 @then("the {site:Site} is never down for longer than {gap:Duration}")
-def site_was_never_away_for_longer(context: BehaveContext, gap: Duration, site: str) -> None:
+def site_is_never_down_for_longer(context: BehaveContext, gap: Duration, site: str) -> None:
     """No period in which all requests failed was longer than this."""
     failed_requests.assert_no_long_outage(context.world, site, gap)
 

@@ -47,7 +47,7 @@ def salesperson_parks_basket(context: Context) -> None:
 
 
 @then("the basket is stored on the primary cache server")
-def basket_is_on_leader(context: Context) -> None:
+def basket_is_on_primary(context: Context) -> None:
     """The cache's address points to the primary, and the primary has the basket."""
     location = baskets.find_on_primary(context.world.installation, baskets.parked_basket(context.world))
     expect(location, baskets.is_on_primary("basket"), "A saved shopping basket is not on the primary cache server")
@@ -60,7 +60,7 @@ def basket_is_on_every_server(context: Context) -> None:
 
 
 @then("the sale is on both replicas within {limit:Duration}")
-def sale_is_on_both_copies(context: Context, limit: Duration) -> None:
+def sale_is_on_both_replicas(context: Context, limit: Duration) -> None:
     """The confirmed sale can be read from both database replicas in time."""
     sale, jewelry = context.world.things.get(selling.SaleAttempt), context.world.installation
     matcher, reason = visibility.is_visible_on(2), "A sale is not on every replica of the database"
@@ -68,7 +68,7 @@ def sale_is_on_both_copies(context: Context, limit: Duration) -> None:
 
 
 @then("every part of the shop uses the new primary within {limit:Duration}")
-def every_part_uses_new_leader(context: Context, limit: Duration) -> None:
+def every_part_uses_new_primary(context: Context, limit: Duration) -> None:
     """Every pod from before the fault has written to the new primary in time, without a restart."""
     reconnections = reconnection.measure_reconnections(context.world, reconnection.failover_of(context.world))
     expect(
@@ -79,7 +79,7 @@ def every_part_uses_new_leader(context: Context, limit: Duration) -> None:
 
 
 @then("every pod reports within {limit:Duration} that the database is unavailable")
-def instances_report_missing_database(context: Context, limit: Duration) -> None:
+def pods_report_missing_database(context: Context, limit: Duration) -> None:
     """Every pod reports that it is not ready because of the database, while its liveness check keeps passing."""
     health_reports = outage_health.collect_health_responses(context.world)
     matcher = outage_health.reports_database_outage(limit)
@@ -87,7 +87,7 @@ def instances_report_missing_database(context: Context, limit: Duration) -> None
 
 
 @given("every pod of the application is busy with long requests")
-def instances_are_busy(context: Context) -> None:
+def pods_are_busy(context: Context) -> None:
     """Keep every pod busy with requests that take several seconds, until the pod terminates."""
     context.world.things.put(exports.start_long_requests(context.world))
 
@@ -109,7 +109,7 @@ def every_part_is_busy(context: Context) -> None:
 
 
 @given("the health of every pod of the application is being monitored")
-def every_instance_is_asked(context: Context) -> None:
+def every_pod_is_asked(context: Context) -> None:
     """Keep polling the readiness and liveness of every pod, and keep making sales at each."""
     outage_health.probe_every_pod(context.world)
 

@@ -389,7 +389,6 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
             sys.stdout.write(
                 f"\n{suggestions}\n`holdfast steps` lists all steps, and `holdfast steps WORD` searches them.\n"
                 "To implement a step in Python, add `--snippets`, and see `holdfast docs add-steps`.\n"
-                "`holdfast upgrade` rewrites the steps of an earlier release.\n"
             )
         self.config.show_snippets = False
 

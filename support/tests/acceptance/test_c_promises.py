@@ -43,7 +43,7 @@ def test_plain_behave_is_green(run: Run) -> None:
 @pytest.mark.every_time
 def test_the_cache_really_fails_over(run: Run) -> None:
     """The database does in test_c_first_report.py."""
-    ran = run(BEHAVE, "--tags", "@JS-602", "--name", "leader crashes")
+    ran = run(BEHAVE, "--tags", "@JS-602", "--name", "its primary crashes")
     assert ran.code == 0, ran.trouble
     assert "1 scenario passed, 0 failed" in ran.text
 

@@ -106,7 +106,7 @@ def test_a_crash_finds_the_writes_that_asynchronous_commits_lose(run: Run) -> No
     change("SET synchronous_commit = off")
     try:
         # Lost is the WAL page that is being filled, and a crash may come when it has no commit yet.
-        words = (BEHAVE, "--name", "when the leader crashes and then")
+        words = (BEHAVE, "--name", "when the primary database crashes and later")
         runs = (run(*words, env={"HOLDFAST_PROFILE": "patroni"}) for _ in range(4))
         ran = next((attempt for attempt in runs if attempt.code), None)
     finally:

@@ -149,7 +149,7 @@ def test_a_stop_resumes_a_frozen_database(watched: Watched, tmp_path: Path) -> N
                     return True
         return False
 
-    watched.stop(tmp_path, "when the leader hangs, and only one leads", frozen)
+    watched.stop(tmp_path, "and there are never two primaries", frozen)
 
 
 def test_a_drain_that_a_budget_holds_up_asks_for_no_further_eviction(watched: Watched, tmp_path: Path) -> None:
@@ -161,7 +161,7 @@ def test_a_drain_that_a_budget_holds_up_asks_for_no_further_eviction(watched: Wa
     before = {pod["metadata"]["uid"] for pod in cluster.list("pods", HOME)}
     accounts.grant(BUDGET)
     try:
-        risen = watched.stop(tmp_path, "machine of the leading database is emptied", cordoned)
+        risen = watched.stop(tmp_path, "node of the primary database is drained", cordoned)
     finally:
         accounts.withdraw(BUDGET)
     lines = accounts.Audit(cluster, "kubernetes-admin")._lines()
@@ -193,4 +193,4 @@ def test_a_partition_heals(watched: Watched, tmp_path: Path) -> None:
             agents.extend(agent for agent in Observer(cluster).agents() if agent.node != leader["spec"]["nodeName"])
         return bool(agents and agents[0].call("POST", "ask", question, 10)["error"])
 
-    watched.stop(tmp_path, "the leading database is cut off from the others", cut_off)
+    watched.stop(tmp_path, "the primary database is cut off from the others", cut_off)

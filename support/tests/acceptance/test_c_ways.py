@@ -86,7 +86,7 @@ def test_the_slower_endpoint_decides_and_each_is_named(run: Run, tmp_path: Path)
     with late_service(run, tmp_path):
         checked = run(HOLDFAST, "--profile", str(old), "profile", "check")
         assert (checked.code, "through the Service front, which is not measured" in checked.text) == (0, True)
-        killed = ("test", "--name", "nothing is lost when its leader is killed")
+        killed = ("test", "--name", "when its primary is killed")
         ran = run(HOLDFAST, "--profile", str(both), *killed, env={"HOLDFAST_RUN_DIR": str(tmp_path / "run")})
     assert ran.code == ExitCode.PROMISE_BROKEN, ran.trouble
     assert "again in time: through the Service front: down for" in ran.text

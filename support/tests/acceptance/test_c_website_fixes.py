@@ -20,7 +20,7 @@ pytestmark = [
 ]
 
 ORDERS = 20
-RELEASE = "turned away when a new version of the website is released"
+RELEASE = "No requests fail when a new version of the website is deployed"
 
 
 @pytest.fixture

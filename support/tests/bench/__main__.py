@@ -69,7 +69,7 @@ def killed() -> Iterator[str]:
 def website() -> Iterator[str]:
     """Time the scenario that shuts down a website pod, and yield table rows."""
     warm("notes")
-    command = (HOLDFAST, "test", "--name", "turned away when a pod of the website is shut down")
+    command = (HOLDFAST, "test", "--name", "No requests fail when a pod of the website is shut down")
     runs = [timed(*command, profile="notes") for _ in range(_ROUNDS)]
     yield row("a pod of the website is shut down, command to report, s", [run.seconds for run in runs])
     yield from profile(runs)

@@ -12,7 +12,8 @@ from pathlib import Path
 from holdfast.base.feature_files import features_of
 from holdfast.base.paths import shipped_dir
 from holdfast.migrations import titles
-from holdfast.report.labels import bare_name_of, system_of
+from holdfast.report.labels import system_of
+from holdfast.report.scenario_ids import bare_name_of
 from holdfast.runner.reading.names import faults_of, matches
 
 _SCRIPTS = ("*.sh", "*.y*ml", "Makefile", "Jenkinsfile", "*/*.sh", ".*/*.y*ml", ".github/workflows/*.y*ml")
@@ -22,10 +23,10 @@ _RUNS_SCENARIOS = re.compile(r"holdfast\s+test\b|\bbehave\b|^\s*(args|arguments)
 
 @dataclass(frozen=True, slots=True)
 class _Wording:
-    """A shipped scenario, with the title and the fault steps that it has in one release."""
+    """A shipped scenario, with its titles and its fault steps."""
 
     place: str
-    title: str
+    titles: Sequence[str]
     faults: Sequence[str]
 
 
@@ -52,7 +53,7 @@ def _describe_changes(name: str) -> str:
     for scenario in current:
         if (scenario.place in now) != (scenario.place in before):
             change = "now selected" if scenario.place in now else "no longer selected"
-            lines.append(f"\n    {change}: {scenario.place}: {scenario.title}")
+            lines.append(f"\n    {change}: {scenario.place}: {scenario.titles[0]}")
     return "".join(lines)
 
 
@@ -61,20 +62,23 @@ def _select(name: str, scenarios: Sequence[_Wording]) -> set[str]:
         re.compile(name)
     except re.error:
         name = re.escape(name)
-    by_title = {scenario.place for scenario in scenarios if matches(name, [scenario.title])}
+    by_title = {scenario.place for scenario in scenarios if matches(name, scenario.titles)}
     return by_title or {scenario.place for scenario in scenarios if matches(name, scenario.faults)}
 
 
 @cache
 def _shipped_scenarios() -> tuple[list[_Wording], list[_Wording]]:
     """Return the shipped scenarios in their former wording, and in today's."""
+    former_titles: dict[tuple[str, str], list[str]] = {}
+    for folder, former_title, title in titles.renamed_scenarios():
+        former_titles.setdefault((folder, title), []).append(former_title)
     former, current = [], []
     for file, feature in features_of(shipped_dir() / "features"):
         folder = system_of(str(file))
         for scenario in feature.walk_scenarios():
             place = f"{file.relative_to(shipped_dir())}:{scenario.line}"
             title, faults = bare_name_of(scenario), faults_of(scenario)
-            current.append(_Wording(place, title, faults))
+            current.append(_Wording(place, [title], faults))
             former_faults = [titles.former_fault(folder, fault) for fault in faults]
-            former.append(_Wording(place, titles.former_scenario_title(folder, title), former_faults))
+            former.append(_Wording(place, former_titles.get((folder, title), [title]), former_faults))
     return former, current
