@@ -30,7 +30,7 @@ jobs:
       - uses: actions/cache@v5
         with:
           path: /var/tmp/holdfast/programs
-          key: ${{ matrix.system }}-${{ hashFiles('support/holdfast_lab/embedded/programs*', 'support/holdfast_lab/embedded/programs/**', 'support/holdfast/programs/**') }}
+          key: ${{ matrix.system }}-${{ hashFiles('support/holdfast_lab/programs*', 'support/holdfast_lab/programs/**', 'support/holdfast/programs/**') }}
       - uses: ./.github/actions/holdfast
         with:
           name: ${{ matrix.system }}

@@ -14,8 +14,9 @@ from holdfast.base.paths import cache_dir, state_dir
 from holdfast.clusters.base import ClusterProvider
 from holdfast.programs.cache import mark_if_new
 from holdfast.programs.commands import CommandFailed
-from holdfast_lab.embedded import programs, routes
-from holdfast_lab.embedded.layout import Folders
+from holdfast_lab import programs
+from holdfast_lab.embedded import routes
+from holdfast_lab.folders import Folders
 from holdfast_lab.provider import LabProvider
 
 

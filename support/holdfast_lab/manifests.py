@@ -10,9 +10,9 @@ from typing import Any
 
 import yaml
 
-from holdfast_lab import OMITTED_PROGRAMS_ANNOTATION
-from holdfast_lab.embedded import programs, system_images
-from holdfast_lab.embedded.layout import Folders
+from holdfast_lab import OMITTED_PROGRAMS_ANNOTATION, programs
+from holdfast_lab.embedded import system_images
+from holdfast_lab.folders import Folders
 from holdfast_lab.systems import LABEL, RESTORE_LABEL, ExampleSystem
 
 MODULE = "module.yaml"  # the file name by which a kustomization includes an operator's upstream manifests

@@ -11,9 +11,9 @@ from functools import partial
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.progress import ProgressReporter
 from holdfast.programs.optional import build_error, try_build
-from holdfast_lab import METRICS_SERVER
-from holdfast_lab.embedded import programs, system_images
-from holdfast_lab.embedded.layout import Folders
+from holdfast_lab import METRICS_SERVER, programs
+from holdfast_lab.embedded import system_images
+from holdfast_lab.folders import Folders
 
 PROGRAMS = {
     METRICS_SERVER: programs.METRICS_SERVER,

@@ -16,6 +16,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Literal
 
+import holdfast_lab
 from holdfast.base.errors import Refusal
 from holdfast.base.paths import shipped_dir
 from holdfast.base.progress import ProgressReporter
@@ -25,8 +26,8 @@ from holdfast.programs import conda, toolchain
 from holdfast.programs.commands import CommandFailed, run
 from holdfast.programs.go import Go
 from holdfast.report import report
-from holdfast_lab.embedded import host, images, maven, prebuilt, programs, system_images
-from holdfast_lab.embedded.layout import HERE
+from holdfast_lab import programs
+from holdfast_lab.embedded import host, images, maven, prebuilt, system_images
 from holdfast_lab.systems import ExampleSystem
 from support.tests.stores.programs import WITHOUT_SETUP
 
@@ -195,7 +196,10 @@ def _check_debian(scratch: Path) -> Iterator[Source]:
 
 def sources(scratch: Path) -> list[Source]:
     """Check every source of pins, in parallel because most of the time is spent waiting for registries."""
-    modules = [*sorted(file.parent for file in (HERE / "programs").glob("*/go.mod")), VEGETA.source]
+    modules = [
+        *sorted(file.parent for file in Path(holdfast_lab.__file__).parent.glob("programs/*/go.mod")),
+        VEGETA.source,
+    ]
     modules.append(Path(__file__).parent / "docker_host/kind/programs")
     need_by_module: dict[Path, Need] = {programs.KUBE.source: "compiled", programs.KIND.source: "always"}
     registries = [

@@ -8,8 +8,8 @@ from contextlib import suppress
 
 from holdfast.programs.commands import CommandFailed
 from holdfast_lab import kubectl
-from holdfast_lab.embedded import addons, platform_images
-from holdfast_lab.embedded.layout import HERE, Folders
+from holdfast_lab.addons import METRICS, TRAEFIK, has_metrics, optional_images
+from holdfast_lab.folders import Folders
 from holdfast_lab.provider import LabProvider
 from holdfast_lab.recipes import PREFIX, ImageSet, Recipe
 
@@ -28,15 +28,15 @@ _ON_CONTROL_PLANE = {
 
 def image_sets() -> list[ImageSet]:
     """Return the images of the add-ons."""
-    return [ImageSet("traefik", [_TRAEFIK]), *platform_images.optional_images(Folders.for_current_user())]
+    return [ImageSet("traefik", [_TRAEFIK]), *optional_images(Folders.for_current_user())]
 
 
 def install(platform: LabProvider) -> None:
     """Apply the ingress controller, and metrics-server if it has been built. Raises CommandFailed."""
-    files = ["traefik.yaml"]
-    if platform_images.has_metrics(Folders.for_current_user()):
-        files.append(addons.METRICS)
-    manifests = "\n---\n".join((HERE / "manifests" / name).read_text() for name in files)
+    files = [TRAEFIK]
+    if has_metrics(Folders.for_current_user()):
+        files.append(METRICS)
+    manifests = "\n---\n".join(file.read_text() for file in files)
     kubectl.run(platform, ["apply", "--server-side", "--force-conflicts", "-f", "-"], stdin=manifests)
 
 

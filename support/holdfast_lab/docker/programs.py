@@ -12,10 +12,9 @@ from holdfast.base.paths import cache_dir
 from holdfast.base.progress import ProgressReporter
 from holdfast.programs import go_build, toolchain
 from holdfast.programs.commands import CommandFailed
-from holdfast_lab import kubectl
+from holdfast_lab import kubectl, programs
 from holdfast_lab.docker.client import docker
 from holdfast_lab.docker.tools import KIND, ClusterTool
-from holdfast_lab.embedded import programs
 from holdfast_lab.provider import LabProvider
 
 _OLDEST_KIND = "0.27"  # the first that can load images into nodes with containerd 2, and whose default is 1.32

@@ -22,12 +22,13 @@ from holdfast.base.waiting import eventually
 from holdfast.clusters.base import ClusterStatus, HostPrerequisite, NodeState
 from holdfast.kube.kubeconfig import read as read_kubeconfig
 from holdfast.programs.commands import CommandFailed, run
-from holdfast_lab import kubeconfigs, kubectl
+from holdfast_lab import kubeconfigs, kubectl, readiness
+from holdfast_lab.addons import has_metrics
+from holdfast_lab.cluster_settings import MEMORY_GIB
 from holdfast_lab.docker import addons, client, images, programs
 from holdfast_lab.docker.nodes import DockerEngine, NodeRecord
 from holdfast_lab.docker.tools import CLUSTER, KIND, NODE_IMAGE_VARIABLE, ClusterSettings, ClusterTool
-from holdfast_lab.embedded import host, platform_images, readiness
-from holdfast_lab.embedded.layout import Folders
+from holdfast_lab.folders import Folders
 from holdfast_lab.node_faults import ContainerNodeFaults, cancel_all_timers
 from holdfast_lab.recipes import ARCHITECTURES, ImageSetLister, Recipe
 
@@ -164,7 +165,7 @@ class DockerProvider:
                 addons.raise_provisioner_rate_limit(self)
                 addons.install(self)
                 readiness.wait_until_ready(self.kubeconfig, nodes, since)
-                if platform_images.has_metrics(Folders.for_current_user()):
+                if has_metrics(Folders.for_current_user()):
                     readiness.wait_for_metrics(self.kubeconfig)
         else:
             addons.install(self)  # a new release of holdfast may have changed them
@@ -290,8 +291,8 @@ class DockerProvider:
             tool,
             HostPrerequisite(
                 "memory",
-                round(daemon.memory_gib) >= host.MEMORY_GIB,  # a VM reports a little less than it was given
+                round(daemon.memory_gib) >= MEMORY_GIB,  # a VM reports a little less than it was given
                 f"{daemon.memory_gib:.0f} GiB",
-                f"give Docker at least {host.MEMORY_GIB} GiB",
+                f"give Docker at least {MEMORY_GIB} GiB",
             ),
         ]

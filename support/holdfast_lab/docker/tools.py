@@ -13,7 +13,7 @@ from typing import Any
 import yaml
 
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast_lab.embedded.kubeadm import EVICT_AFTER_S, NOT_READY_AFTER_S, RESTART_SETTINGS
+from holdfast_lab.cluster_settings import EVICT_AFTER_S, NOT_READY_AFTER_S, RESTART_SETTINGS
 
 CLUSTER = "holdfast"
 NODE_IMAGE_VARIABLE = "HOLDFAST_NODE_IMAGE"

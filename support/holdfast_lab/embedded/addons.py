@@ -1,8 +1,9 @@
-"""The add-ons of a local cluster: DNS, volumes, NetworkPolicies, an ingress controller, and metrics."""
+"""The add-ons of the embedded cluster: DNS, volumes, NetworkPolicies, an ingress controller, and metrics."""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
+from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 import yaml
@@ -13,23 +14,19 @@ from holdfast_lab.embedded.layout import HERE
 if TYPE_CHECKING:
     from holdfast_lab.embedded.routes import InstallRoute
 
-REQUIRED_MANIFESTS = ("coredns.yaml", "network-policies.yaml", "volumes.yaml")
-METRICS = "metrics-server.yaml"  # optional
-# Also used for Traefik, because profiles look for the ingress controller here unless their `entrance` says otherwise.
-INGRESS_NAMESPACE = "projectcontour"
-NAMESPACES = ("kube-system", INGRESS_NAMESPACE)
+REQUIRED_MANIFESTS = [HERE / "manifests" / name for name in ("coredns.yaml", "network-policies.yaml", "volumes.yaml")]
 # The source folders of the agents that run on every node, by the name of the ConfigMap that holds their code.
 AGENTS = {"network-policies": HERE / "netpol", "volumes": HERE / "volumes"}
 
 
-def manifests(route: InstallRoute, manifest_files: Sequence[str], control_plane: str) -> str:
-    """Return the YAML of the add-ons: these files from manifests/, their agents' code, and the ingress controller.
+def manifests(route: InstallRoute, manifest_files: Sequence[Path], control_plane: str) -> str:
+    """Return the YAML of the add-ons: these files, their agents' code, and the ingress controller.
 
     `control_plane` is the IP address of the control plane node.
     """
-    text = "\n---\n".join((HERE / "manifests" / name).read_text() for name in manifest_files)
+    text = "\n---\n".join(file.read_text() for file in manifest_files)
     text = text.replace("@CODE_DIGEST@", digest(AGENTS.values()))  # a code change restarts the pods
-    configmaps = [agent_configmap(agent) for agent in AGENTS if f"{agent}.yaml" in manifest_files]
+    configmaps = [agent_configmap(agent) for agent in AGENTS if any(file.stem == agent for file in manifest_files)]
     # The ConfigMaps come first, so that restarted pods get the new code.
     return "\n---\n".join(
         [yaml.safe_dump_all(configmaps), text, yaml.safe_dump_all(route.ingress_manifests(control_plane))]

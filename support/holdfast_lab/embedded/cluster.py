@@ -9,6 +9,7 @@ from collections.abc import Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import nullcontext
 from dataclasses import dataclass
+from pathlib import Path
 
 import yaml
 
@@ -17,8 +18,8 @@ from holdfast.base.limits import scale_timeout
 from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.clusters.base import ImageArchive
 from holdfast.programs.commands import CommandFailed
-from holdfast_lab import api
-from holdfast_lab.embedded import addons, kubeadm, readiness, seed, thin_archive
+from holdfast_lab import api, readiness
+from holdfast_lab.embedded import addons, kubeadm, seed, thin_archive
 from holdfast_lab.embedded.layout import HERE, EmbeddedNode
 from holdfast_lab.embedded.nodes import NodeContainers
 from holdfast_lab.embedded.routes import InstallRoute
@@ -62,13 +63,13 @@ class EmbeddedCluster:
 
     def _write_config(self, node: EmbeddedNode, name: str, text: str) -> None:
         """Write a file under the node's /etc/kubernetes, which is mounted from the host."""
-        path = self.containers.folders.node(node) / "kubernetes" / name
+        path = node.folder(self.containers.folders) / "kubernetes" / name
         path.parent.mkdir(parents=True, exist_ok=True)
         path.write_text(text)
         path.chmod(0o600)
 
     def _has_joined(self, node: EmbeddedNode) -> bool:
-        return (self.containers.folders.node(node) / "kubernetes" / "kubelet.conf").exists()
+        return (node.folder(self.containers.folders) / "kubernetes" / "kubelet.conf").exists()
 
     def load(self, archives: Sequence[ImageArchive]) -> list[str]:
         """Import image archives into the nodes that lack them, and return the names of those nodes."""
@@ -80,7 +81,7 @@ class EmbeddedCluster:
         """Import the archives that a node lacks. Return the node's name if any was imported, otherwise ""."""
         updated_node = ""
         for archive in archives:
-            marker = self.containers.folders.node(node) / "containerd" / seed.marker_name(archive)
+            marker = node.folder(self.containers.folders) / "containerd" / seed.marker_name(archive)
             if not marker.exists():
                 self._wait_for_containerd(node)
                 for outdated_marker in seed.outdated_markers(archive, marker.parent):
@@ -95,7 +96,7 @@ class EmbeddedCluster:
 
         containerd may meanwhile garbage-collect a layer that the import relies on. In that case, retry with all layers.
         """
-        thin = thin_archive.for_store(archive.path, self.containers.folders.node(node) / "containerd")
+        thin = thin_archive.for_store(archive.path, node.folder(self.containers.folders) / "containerd")
         for attempt in range(1, _IMPORT_ATTEMPTS + 1):
             try:
                 with thin if attempt == 1 else nullcontext(archive.path.name) as name:
@@ -119,7 +120,7 @@ class EmbeddedCluster:
             if time.monotonic() > deadline:
                 raise Refusal(
                     f"containerd is not responding on {node.name}.",
-                    f"Check the logs in {self.containers.folders.node(node) / 'log'}, then run `holdfast up` again.",
+                    f"Check the logs in {node.folder(self.containers.folders) / 'log'}, then run `holdfast up` again.",
                     ExitCode.PLATFORM_FAILED,
                 )
             SYSTEM_CLOCK.sleep(0.1)  # containerd takes about a second to start
@@ -148,7 +149,7 @@ class EmbeddedCluster:
                 within=3 * TIMEOUT_S,
             )
         kubeconfig = self.containers.folders.kubeconfig
-        admin = self.containers.folders.node(self.control_plane_node) / "kubernetes" / "admin.conf"
+        admin = self.control_plane_node.folder(self.containers.folders) / "kubernetes" / "admin.conf"
         kubeconfig.write_text(admin.read_text().replace("kubernetes-admin@holdfast", "holdfast"))
         kubeconfig.chmod(0o600)
         self._configure_kube_proxy(self.control_plane_node)
@@ -197,7 +198,7 @@ class EmbeddedCluster:
         """
         self.kubectl("apply", "--server-side", "-f", str(HERE / "manifests" / "rights.yaml"))
 
-    def apply_add_ons(self, route: InstallRoute, manifest_files: Sequence[str]) -> None:
+    def apply_add_ons(self, route: InstallRoute, manifest_files: Sequence[Path]) -> None:
         """Apply the given files from manifests/ and the route's ingress controller. Idempotent."""
         text = addons.manifests(route, manifest_files, control_plane=self.control_plane_node.address)
         self.kubectl("apply", "--server-side", "--force-conflicts", "-f", "-", stdin=text)
@@ -212,7 +213,7 @@ class EmbeddedCluster:
         deadline = time.monotonic() + timeout
         while not self.api_is_ready():
             if time.monotonic() > deadline:
-                logs = self.containers.folders.node(self.control_plane_node) / "log/pods"
+                logs = self.control_plane_node.folder(self.containers.folders) / "log/pods"
                 raise Refusal(
                     f"The API server was not ready within {timeout:.0f} s.",
                     f"Check the logs in {logs}, then run `holdfast up` again.",

@@ -11,8 +11,10 @@ from typing import Any, ClassVar
 from holdfast.base.progress import ProgressReporter
 from holdfast.programs import toolchain
 from holdfast.programs.cache import build_once, digest
-from holdfast_lab.embedded import ingress, programs
-from holdfast_lab.embedded.layout import CONTROL_PLANE, NODE_PROGRAMS, Folders
+from holdfast_lab import programs
+from holdfast_lab.embedded import ingress
+from holdfast_lab.embedded.layout import CONTROL_PLANE, NODE_PROGRAMS
+from holdfast_lab.folders import Folders
 from holdfast_lab.recipes import BASE_IMAGE, PREFIX, Recipe
 
 _SCRATCH = 'FROM scratch\nENV PATH="/usr/local/bin:/usr/bin:/bin"\n'  # for a static program: no shell, no library

@@ -16,7 +16,9 @@ from holdfast.clusters.base import HostPrerequisite
 from holdfast.programs import toolchain
 from holdfast.programs.commands import CommandFailed, run
 from holdfast.programs.go import memory_gib as memory_gib
-from holdfast_lab.embedded.layout import RUN_DIR, Folders
+from holdfast_lab.cluster_settings import MEMORY_GIB
+from holdfast_lab.embedded.layout import RUN_DIR
+from holdfast_lab.folders import Folders
 
 # Debian package -> a program or file that shows that it is installed.
 PACKAGES = {
@@ -35,7 +37,6 @@ _FOR_MMDEBSTRAP = ("mmdebstrap", "debian-archive-keyring")
 # rounded up. With a warm cache, only the nodes' disks need new space.
 DISK_COLD_GIB = 12
 DISK_WARM_GIB = 5
-MEMORY_GIB = 5  # an idle cluster with the largest example uses about 4
 _ALTERNATIVES = (
     "Or install Docker, with which HOLDFAST_PLATFORM=auto needs no root. "
     "To test an existing cluster, set HOLDFAST_CONTEXT."

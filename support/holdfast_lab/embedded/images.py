@@ -13,8 +13,9 @@ from holdfast.clusters.base import ImageArchive
 from holdfast.programs.cache import build_once, digest, keep_newest, mark_if_new
 from holdfast.programs.commands import run
 from holdfast.programs.toolchain import HOST_ARCHITECTURE
-from holdfast_lab.embedded.layout import RUN_DIR, Folders
+from holdfast_lab.embedded.layout import RUN_DIR
 from holdfast_lab.embedded.podman import Podman
+from holdfast_lab.folders import Folders
 from holdfast_lab.recipes import (
     BASE_IMAGE,
     BASE_PACKAGES,

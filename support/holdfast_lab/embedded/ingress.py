@@ -8,8 +8,8 @@ from typing import Any
 
 import yaml
 
-from holdfast_lab.embedded import programs
-from holdfast_lab.embedded.layout import Folders
+from holdfast_lab import programs
+from holdfast_lab.folders import Folders
 
 # Envoy logs only 5xx responses: applications write their own access logs.
 _ACCESS_LOG_SETTING = "\naccesslog-level: critical\n"

@@ -8,22 +8,13 @@ from typing import Any
 import yaml
 
 from holdfast.base.limits import scale_timeout
+from holdfast_lab.cluster_settings import EVICT_AFTER_S, NOT_READY_AFTER_S, RESTART_SETTINGS
 from holdfast_lab.embedded import host
 from holdfast_lab.embedded.layout import API_PORT, DNS_SERVICE, POD_RANGE, SERVICE_RANGE, EmbeddedNode
 
 Document = dict[str, Any]
 
 SOCKET = "unix:///run/containerd/containerd.sock"
-# Seconds without a heartbeat before a node is NotReady (default: 50). Measured: the status changes after 21 s.
-NOT_READY_AFTER_S = 16
-# Seconds before pods are evicted from a NotReady node (default: 300). Short, so that a test can see them move.
-EVICT_AFTER_S = 30
-# The kubelet's restart back-off is at most 5 s (default: 10 s, doubling to 5 min): tests kill containers on purpose,
-# and a back-off from an earlier run would be measured as slow recovery.
-RESTART_SETTINGS: Document = {
-    "crashLoopBackOff": {"maxContainerRestartPeriod": "5s"},
-    "featureGates": {"KubeletCrashLoopBackOffMax": True},  # off by default before 1.35
-}
 # The CPU requests of the control plane's pods. Their node gets this much extra: with an equal share, it would have no
 # room for the pods of a failed node.
 _CONTROL_PLANE_MILLICORES = 220

@@ -1,11 +1,11 @@
-"""Names, addresses and folders of the embedded cluster, in one place."""
+"""Names and addresses of the embedded cluster, in one place."""
 
 from __future__ import annotations
 
 from dataclasses import dataclass
 from pathlib import Path
 
-from holdfast.base.paths import cache_dir, state_dir
+from holdfast_lab.folders import Folders
 
 # 198.18.0.0/15 is set aside for tests of network devices (RFC 2544): no real host has such an address.
 TEST_RANGE = "198.18.0.0/15"
@@ -47,39 +47,6 @@ class EmbeddedNode:
     def zone(self) -> str:
         return f"zone-{self.number}"
 
-
-@dataclass(frozen=True)
-class Folders:
-    """The folders in which the embedded platform stores build results (`cache`) and cluster data (`state`)."""
-
-    cache: Path
-    state: Path
-
-    @classmethod
-    def for_current_user(cls) -> Folders:
-        """Return the current user's cache and state folders."""
-        return cls(cache=cache_dir(), state=state_dir())
-
-    @property
-    def kubeconfig(self) -> Path:
-        return self.state / "kubeconfig"
-
-    @property
-    def cluster_file(self) -> Path:
-        """The JSON file that records how the cluster was created: its node count, install route and digests."""
-        return self.state / "cluster.json"
-
-    @property
-    def cluster_paths(self) -> list[Path]:
-        """The files and folders that a cluster occupies in the state folder. Its record comes last."""
-        others = [self.state / name for name in ("nodes", "outside", "podman", "bootstrap-token")]
-        return [*others, self.kubeconfig, self.cluster_file]
-
-    @property
-    def archives(self) -> Path:
-        """The folder of built image archives."""
-        return self.cache / "archives"
-
-    def node(self, node: EmbeddedNode) -> Path:
-        """Return the folder that holds a node's disks, which survive a power-off."""
-        return self.state / "nodes" / node.name
+    def folder(self, folders: Folders) -> Path:
+        """Return the folder that holds the node's disks, which survive a power-off."""
+        return folders.state / "nodes" / self.name

@@ -14,8 +14,9 @@ from pathlib import Path
 from holdfast.base.locks import exclusive_lock
 from holdfast.programs.commands import run
 from holdfast_lab.embedded import host, network
-from holdfast_lab.embedded.layout import HERE, RUN_DIR, EmbeddedNode, Folders
+from holdfast_lab.embedded.layout import HERE, RUN_DIR, EmbeddedNode
 from holdfast_lab.embedded.podman import Container, Podman
+from holdfast_lab.folders import Folders
 
 # The folders that survive a power cut: everything that Kubernetes writes. The rest is reset at each start.
 DISKS = {
@@ -82,7 +83,7 @@ class NodeContainers:
 
     def _prepare_run_arguments(self, node: EmbeddedNode) -> list[str]:
         """Create the node's data folders, and return the podman arguments that run its container."""
-        disks = self.folders.node(node)
+        disks = node.folder(self.folders)
         mounts: list[str] = []
         for name, mount_point in DISKS.items():
             (disks / name).mkdir(parents=True, exist_ok=True)

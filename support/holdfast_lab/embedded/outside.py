@@ -46,7 +46,9 @@ class ExternalServerManager:
 
     def _dns_folders(self) -> dict[str, Path]:
         """Return, for each node, the folder with the hosts file from which CoreDNS resolves the external servers."""
-        return {node.name: self.containers.folders.node(node) / "kubernetes/outside" for node in self.containers.nodes}
+        return {
+            node.name: node.folder(self.containers.folders) / "kubernetes/outside" for node in self.containers.nodes
+        }
 
     def _ready_server_names(self) -> set[str]:
         """Return the names of the servers that are running and have created their `ready` file."""

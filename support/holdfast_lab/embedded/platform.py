@@ -23,14 +23,17 @@ from holdfast.observer.install import ensure_namespace
 from holdfast.programs import cache, conda
 from holdfast.programs.cache import digest
 from holdfast.programs.commands import run
-from holdfast_lab.embedded import addons, host, images, network, platform_images, readiness, routes, seed
+from holdfast_lab import readiness
+from holdfast_lab.addons import METRICS, TRAEFIK, has_metrics
+from holdfast_lab.embedded import addons, host, images, network, platform_images, routes, seed
 from holdfast_lab.embedded.cluster import EmbeddedCluster
 from holdfast_lab.embedded.compiled import Compiled
 from holdfast_lab.embedded.engine import PodmanEngine
-from holdfast_lab.embedded.layout import HERE, RUN_DIR, EmbeddedNode, Folders
+from holdfast_lab.embedded.layout import HERE, RUN_DIR, EmbeddedNode
 from holdfast_lab.embedded.nodes import NodeContainers, unmount_below
 from holdfast_lab.embedded.outside import ExternalServerManager
 from holdfast_lab.embedded.routes import InstallRoute
+from holdfast_lab.folders import Folders
 from holdfast_lab.node_faults import ContainerNodeFaults, cancel_all_timers
 from holdfast_lab.recipes import ImageSetLister
 
@@ -93,17 +96,19 @@ class EmbeddedProvider:
     @staticmethod
     def _cluster_digest(route: InstallRoute) -> str:
         """Return a digest of the programs and node configuration. If it changes, the cluster cannot be reused."""
-        return digest([route.key(), HERE / "node", HERE / "kubeadm.py", HERE / "nodes.py"])
+        return digest(
+            [route.key(), HERE / "node", HERE / "kubeadm.py", HERE / "nodes.py", HERE.parent / "cluster_settings.py"]
+        )
 
-    def _add_on_files(self) -> Sequence[str]:
-        """Return the file names of the add-on manifests to apply, including metrics-server if it has been built."""
-        if platform_images.has_metrics(self.folders):
-            return [*addons.REQUIRED_MANIFESTS, addons.METRICS]
+    def _add_on_files(self) -> Sequence[Path]:
+        """Return the add-on manifests to apply, including metrics-server if it has been built."""
+        if has_metrics(self.folders):
+            return [*addons.REQUIRED_MANIFESTS, METRICS]
         return addons.REQUIRED_MANIFESTS
 
     def _add_ons_digest(self) -> str:
         """Return a digest of the add-ons. If it changes, they must be reapplied to the running cluster."""
-        files = [HERE / "manifests", HERE / "addons.py", HERE / "ingress.py", *addons.AGENTS.values()]
+        files = [HERE / "manifests", HERE / "addons.py", HERE / "ingress.py", TRAEFIK, *addons.AGENTS.values()]
         return digest([*files, *self._add_on_files()])
 
     def require_host(self) -> None:
@@ -210,7 +215,7 @@ class EmbeddedProvider:
             with self.steps.step("copying images to the nodes", usually_s=15):
                 store = seed.seed(archives, root, self.folders, base_archives=platform_archives)
                 for node in containers.nodes:
-                    seed.copy_store(store, self.folders.node(node) / "containerd")
+                    seed.copy_store(store, node.folder(self.folders) / "containerd")
         started, last_write = time.time(), self._last_etcd_write()
         with self.steps.step("starting the nodes", usually_s=2):
             nodes_were_running = bool(containers.running())
@@ -232,7 +237,7 @@ class EmbeddedProvider:
         with self.steps.step("waiting until all nodes and add-ons are ready", usually_s=15):
             cluster.wait_until_ready(since=0.0 if nodes_were_running else started)
             cluster.label_zones()
-        if cluster_exists and not add_ons_current and platform_images.has_metrics(self.folders):
+        if cluster_exists and not add_ons_current and has_metrics(self.folders):
             with self.steps.step("waiting for the first metrics", usually_s=25):
                 readiness.wait_for_metrics(self.kubeconfig)
         if cluster_exists and not nodes_were_running:
@@ -250,7 +255,7 @@ class EmbeddedProvider:
 
         etcd writes every few seconds, so this shows when the cluster stopped.
         """
-        wal_files = (self.folders.node(EmbeddedNode(1)) / "etcd/member/wal").glob("*.wal")
+        wal_files = (EmbeddedNode(1).folder(self.folders) / "etcd/member/wal").glob("*.wal")
         return max((file.stat().st_mtime for file in wal_files), default=time.time())
 
     def _write_record(self, nodes: int, root: Path, route: InstallRoute, *, complete: bool, add_ons: str = "") -> None:
@@ -339,7 +344,7 @@ class EmbeddedProvider:
 
     def _remove_files(self, nodes: Sequence[EmbeddedNode]) -> None:
         """Delete the recorded cluster's disks and credentials, and last the record itself."""
-        disks = [*map(self.folders.node, nodes), *self.outside.disks()]
+        disks = [*(node.folder(self.folders) for node in nodes), *self.outside.disks()]
         # Each node has tens of thousands of files. Running `rm` in parallel is faster than deleting them from Python.
         with ThreadPoolExecutor() as pool:
             list(pool.map(lambda disk: run(["rm", "-rf", "--one-file-system", "--", disk]), disks))

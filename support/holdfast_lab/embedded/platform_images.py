@@ -11,10 +11,12 @@ from holdfast.base.errors import Refusal
 from holdfast.base.progress import ProgressReporter
 from holdfast.clusters.base import ImageArchive
 from holdfast.programs.cache import digest
-from holdfast_lab.embedded import host, images, programs, routes, seed
-from holdfast_lab.embedded.layout import HERE, Folders
+from holdfast_lab.addons import optional_images
+from holdfast_lab.embedded import host, images, routes, seed
+from holdfast_lab.embedded.layout import HERE
 from holdfast_lab.embedded.routes import InstallRoute
-from holdfast_lab.recipes import BASE_IMAGE, PREFIX, ImageSet, Recipe
+from holdfast_lab.folders import Folders
+from holdfast_lab.recipes import BASE_IMAGE, PREFIX, Recipe
 
 _NICE_INCREMENT = 5  # a third of the usual CPU weight, so that other programs on the host cannot starve a build
 _COMMON_RECIPES = (
@@ -26,11 +28,6 @@ _COMMON_RECIPES = (
         'FROM scratch\nCOPY catatonit /catatonit\nENTRYPOINT ["/catatonit", "-P"]\n',
         {"catatonit": Path("/usr/bin/catatonit")},
     ),
-)
-_METRICS_SERVER = Recipe(
-    [f"{PREFIX}/metrics-server:1"],
-    "FROM scratch\nENV PATH=/usr/bin\nCOPY metrics-server /usr/bin/metrics-server\n",
-    program=programs.METRICS_SERVER,
 )
 
 
@@ -87,19 +84,9 @@ def _lower_priority() -> None:
     os.nice(_NICE_INCREMENT)
 
 
-def has_metrics(folders: Folders) -> bool:
-    """Return whether metrics-server has been built. Once it has, every new cluster gets it."""
-    return programs.path_of(programs.METRICS_SERVER, folders).exists()
-
-
 def cluster_archives(route: InstallRoute, folders: Folders, steps: ProgressReporter) -> Sequence[ImageArchive]:
     """Return the image archives of Kubernetes and the add-ons, building them if needed."""
     return [_archive(route, folders, steps), *images.archives(optional_images(folders), folders, steps)]
-
-
-def optional_images(folders: Folders) -> list[ImageSet]:
-    """Return the images of the optional add-ons whose programs have been built."""
-    return [ImageSet("metrics-server", [_METRICS_SERVER])] if has_metrics(folders) else []
 
 
 def _archive(route: InstallRoute, folders: Folders, steps: ProgressReporter) -> ImageArchive:

@@ -11,11 +11,13 @@ import yaml
 from holdfast.base.progress import ProgressReporter
 from holdfast.programs import conda
 from holdfast.programs.cache import digest
-from holdfast_lab.embedded.layout import API_PORT, CONTROL_PLANE, HERE, Folders
+from holdfast_lab import addons
+from holdfast_lab.embedded.layout import API_PORT, CONTROL_PLANE
+from holdfast_lab.folders import Folders
 from holdfast_lab.recipes import BASE_IMAGE, PREFIX, Recipe
 
 # Kubernetes up to the minor version of the compiled route, which is known to run on Debian 12's containerd. Traefik
-# from 3.7 on has the retry option that manifests/traefik.yaml sets.
+# from 3.7 on has the retry option that addons/traefik.yaml sets.
 SPECS = ("kubernetes-server>=1.34,<1.37", "kubernetes-client>=1.34,<1.37", "coredns>=1.8.4,<2", "traefik>=3.7,<4")
 ETCD_PACKAGE = "etcd-server"
 _ETCD_CONTAINERFILE = f"""FROM {BASE_IMAGE}:1
@@ -74,7 +76,7 @@ class Prebuilt:
 
     def ingress_manifests(self, control_plane: str) -> list[dict[str, Any]]:
         """Return Traefik's manifests. After a power cut, the API server's address works sooner than its Service."""
-        manifests = list(yaml.safe_load_all((HERE / "manifests" / "traefik.yaml").read_text()))
+        manifests = list(yaml.safe_load_all(addons.TRAEFIK.read_text()))
         (daemon_set,) = (manifest for manifest in manifests if manifest["kind"] == "DaemonSet")
         daemon_set["spec"]["template"]["spec"]["containers"][0]["env"] += [
             {"name": "KUBERNETES_SERVICE_HOST", "value": control_plane},

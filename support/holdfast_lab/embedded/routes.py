@@ -11,8 +11,8 @@ from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.progress import ProgressReporter
 from holdfast.programs import conda
 from holdfast_lab.embedded.compiled import Compiled
-from holdfast_lab.embedded.layout import Folders
 from holdfast_lab.embedded.prebuilt import Prebuilt
+from holdfast_lab.folders import Folders
 from holdfast_lab.recipes import Recipe
 
 VARIABLE = "HOLDFAST_ROUTE"

@@ -15,8 +15,9 @@ from holdfast.clusters.base import ImageArchive
 from holdfast.programs.cache import build_once, digest, keep_newest, mark_if_new
 from holdfast.programs.commands import run
 from holdfast_lab.embedded import thin_archive
-from holdfast_lab.embedded.layout import RUN_DIR, Folders
+from holdfast_lab.embedded.layout import RUN_DIR
 from holdfast_lab.embedded.podman import Podman
+from holdfast_lab.folders import Folders
 
 DATABASES = ("io.containerd.metadata.v1.bolt/meta.db", "io.containerd.snapshotter.v1.overlayfs/metadata.db")
 IMPORT_SCRIPT = """

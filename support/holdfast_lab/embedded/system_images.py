@@ -17,8 +17,9 @@ from holdfast.base.progress import ProgressReporter
 from holdfast.base.yaml_files import read_shipped
 from holdfast.programs import conda
 from holdfast.programs.toolchain import HOST_ARCHITECTURE
-from holdfast_lab.embedded import maven, programs
-from holdfast_lab.embedded.layout import Folders
+from holdfast_lab import programs
+from holdfast_lab.embedded import maven
+from holdfast_lab.folders import Folders
 from holdfast_lab.recipes import ImageSet, Recipe
 
 COMMON = examples_dir() / "common"

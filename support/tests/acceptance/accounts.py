@@ -20,8 +20,9 @@ from holdfast.kube import ApiError, Cluster
 from holdfast.observer.install import NAMESPACE
 from holdfast.runner.rbac_manifest import TESTED_NAMESPACE_LABEL
 from holdfast_lab import kubectl
-from holdfast_lab.embedded.layout import EmbeddedNode, Folders
+from holdfast_lab.embedded.layout import EmbeddedNode
 from holdfast_lab.embedded.platform import EmbeddedProvider
+from holdfast_lab.folders import Folders
 
 Json = dict[str, Any]
 _AUDIT_TIMEOUT_S = 5.0  # an audit event is written when the response is sent
@@ -136,7 +137,7 @@ class Audit:
     def _lines(self) -> list[Json]:
         """Return the account's audit events, oldest first. Ignore a last line that is still being written."""
         audit_log = (
-            Folders.for_current_user().node(EmbeddedNode(1)) / "log" / "kubernetes" / "audit.log"
+            EmbeddedNode(1).folder(Folders.for_current_user()) / "log" / "kubernetes" / "audit.log"
         )  # see node/audit.yaml
         rotated = "".join(file.read_text(encoding="utf-8") for file in sorted(audit_log.parent.glob("audit-*.log")))
         complete_lines, _, _ = (rotated + audit_log.read_text(encoding="utf-8")).rpartition("\n")

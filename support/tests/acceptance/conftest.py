@@ -117,8 +117,9 @@ def _images_meanwhile() -> Iterator[None]:
     """Build the images of all systems in the background at low priority, for later tests."""
     code = (
         "from holdfast.base.progress import ProgressReporter; from holdfast_lab import delivery, systems;"
-        "from holdfast_lab.embedded import images, layout; steps = ProgressReporter();"
-        "images.archives(delivery.images(systems.named('all'), steps), layout.Folders.for_current_user(), steps)"
+        "from holdfast_lab.embedded import images; from holdfast_lab.folders import Folders;"
+        "steps = ProgressReporter();"
+        "images.archives(delivery.images(systems.named('all'), steps), Folders.for_current_user(), steps)"
     )
     with subprocess.Popen(["nice", "-n", "19", sys.executable, "-c", code], stderr=subprocess.DEVNULL):
         yield  # if a build fails, the `holdfast up` that needs the image repeats it and reports the error

@@ -14,7 +14,8 @@ import pytest
 from holdfast.base.errors import ExitCode
 from holdfast.base.paths import state_dir
 from holdfast.facts.folders import reports_dir
-from holdfast_lab.embedded import images, platform_images
+from holdfast_lab.addons import has_metrics
+from holdfast_lab.embedded import images
 from holdfast_lab.embedded.layout import BRIDGE, TEST_RANGE
 from holdfast_lab.embedded.platform import EmbeddedProvider
 from holdfast_lab.recipes import PREFIX
@@ -42,7 +43,7 @@ def test_the_embedded_run_of_the_readme_ends_with_a_green_smoke_and_a_report(run
     assert "8 of 8 tests kept" in (reports_dir() / "latest" / "index.html").read_text()
     if EmbeddedProvider().route.name == "prebuilt":
         assert "Go modules" not in ran.text, "nothing is compiled"
-    if not platform_images.has_metrics(folders):
+    if not has_metrics(folders):
         assert re.search(r"Skipped JS-1003, JS-851: .*`holdfast up --add metrics-server`", ran.text), ran.text
 
 

@@ -33,8 +33,8 @@ from holdfast.profiles.model import Allow
 from holdfast.profiles.observer import ObserverSection
 from holdfast.runner.dry_runs import DryRuns
 from holdfast.runner.in_cluster.job import RunnerJob
-from holdfast_lab.embedded.layout import Folders
 from holdfast_lab.embedded.prebuilt import Prebuilt
+from holdfast_lab.folders import Folders
 from support.tests.acceptance.conftest import BEHAVE, HOLDFAST
 from support.tests.acceptance.strict.control_plane import running, until
 

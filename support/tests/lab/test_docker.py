@@ -19,11 +19,10 @@ from holdfast.base.progress import ProgressReporter
 from holdfast.programs import go_build, toolchain
 from holdfast.programs.commands import CommandFailed
 from holdfast.scenario.injection.lost_nodes import node_loss_fault
-from holdfast_lab import commands, kubectl, node_faults
+from holdfast_lab import commands, kubectl, node_faults, readiness
 from holdfast_lab.docker import client, images, provider
 from holdfast_lab.docker.provider import DockerProvider
 from holdfast_lab.docker.tools import K3D, KIND, ClusterSettings, ClusterTool
-from holdfast_lab.embedded import readiness
 from holdfast_lab.embedded.platform import EmbeddedProvider
 from holdfast_lab.recipes import ImageSet, Recipe
 

@@ -7,9 +7,10 @@ import pytest
 from holdfast.base.paths import examples_dir, package_dir
 from holdfast.profiles import load_profile
 from holdfast.profiles.observer import OWN_IMAGE
+from holdfast_lab import addons
 from holdfast_lab.embedded.layout import HERE
 
-FOLDERS = (package_dir(), examples_dir(), HERE)
+FOLDERS = (package_dir(), examples_dir(), HERE, addons.FOLDER)
 # In Kubernetes manifests, also as a patch's value, and in Containerfiles.
 IMAGE_FIELD = re.compile(r"""(?:\b(?:image|imageName|newName):|/image"?,?\s+value:) +["']?([^\s"',}]+)""")
 FROM = re.compile(r"^FROM (\S+)(?: AS (\S+))?", re.MULTILINE)
@@ -21,7 +22,7 @@ def files(pattern):
 
 
 def test_every_image_in_a_manifest_is_local():
-    manifests = [file for file in files("*.yaml") if {"manifests", "sabotages", "without"} & set(file.parts)]
+    manifests = [file for file in files("*.yaml") if {"manifests", "addons", "sabotages", "without"} & set(file.parts)]
     images = {image for file in manifests for image in IMAGE_FIELD.findall(file.read_text())}
     assert OWN_IMAGE in images
     assert [image for image in images if not image.startswith("localhost/")] == []

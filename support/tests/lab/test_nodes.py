@@ -10,8 +10,9 @@ from typing import Any, cast
 import pytest
 
 from holdfast_lab.embedded import network, nodes
-from holdfast_lab.embedded.layout import EmbeddedNode, Folders
+from holdfast_lab.embedded.layout import EmbeddedNode
 from holdfast_lab.embedded.podman import Container, Podman
+from holdfast_lab.folders import Folders
 from holdfast_lab.node_faults import ContainerNodeFaults
 
 NODE = EmbeddedNode(3)

@@ -15,9 +15,9 @@ from holdfast.programs import conda, go
 from holdfast.programs.optional import VARIABLE, needed_by
 from holdfast.runner.needs import NeedsChecker
 from holdfast.runner.tags import find
-from holdfast_lab import OMITTED_PROGRAMS_ANNOTATION, OPTIONAL_PROGRAM_TAGS, bring_up, optional, provision
-from holdfast_lab.embedded import programs, system_images
-from holdfast_lab.embedded.layout import Folders
+from holdfast_lab import OMITTED_PROGRAMS_ANNOTATION, OPTIONAL_PROGRAM_TAGS, bring_up, optional, programs, provision
+from holdfast_lab.embedded import system_images
+from holdfast_lab.folders import Folders
 from holdfast_lab.hooks import LabHooks
 from holdfast_lab.systems import SETUPS, ExampleSystem
 from support.tests import pins

@@ -16,9 +16,9 @@ from holdfast.base.progress import ProgressReporter
 from holdfast.clusters.base import ImageArchive
 from holdfast_lab import delivery
 from holdfast_lab.embedded import host, images, network, nodes, platform
-from holdfast_lab.embedded.layout import Folders
 from holdfast_lab.embedded.platform import EmbeddedProvider
 from holdfast_lab.embedded.podman import Podman
+from holdfast_lab.folders import Folders
 from holdfast_lab.outside import SystemExternalServers
 from holdfast_lab.systems import LABEL, SETUPS, ExampleSystem
 from support.tests.lab.cluster_access import fake_cluster_access

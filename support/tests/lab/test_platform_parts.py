@@ -16,12 +16,13 @@ from holdfast.base.errors import ExitCode, Refusal
 from holdfast.clusters.base import ImageArchive
 from holdfast.programs import cache, commands
 from holdfast.programs.commands import CommandFailed
-from holdfast_lab import kubeconfigs, platforms
+from holdfast_lab import kubeconfigs, platforms, readiness
 from holdfast_lab.commands import local_platform
-from holdfast_lab.embedded import host, kubeadm, network, readiness
+from holdfast_lab.embedded import host, kubeadm, network
 from holdfast_lab.embedded.cluster import EmbeddedCluster
-from holdfast_lab.embedded.layout import EmbeddedNode, Folders
+from holdfast_lab.embedded.layout import EmbeddedNode
 from holdfast_lab.embedded.platform import EmbeddedProvider
+from holdfast_lab.folders import Folders
 
 NOW = 1_760_000_000.0  # some moment of the wall clock
 STAMP = "2025-10-09T08:53:20Z"  # the same moment as the API writes it
@@ -227,7 +228,7 @@ def test_going_back_to_an_earlier_image_of_the_same_name_imports_it_again(tmp_pa
         return ""
 
     machines = MagicMock(podman=MagicMock(return_value="v2", exec=command), nodes=[MagicMock()])
-    machines.folders.node.return_value = tmp_path
+    machines.nodes[0].folder.return_value = tmp_path
     (tmp_path / "containerd").mkdir()
     cluster = EmbeddedCluster(machines)
     old, new, other = (ImageArchive(Path(f"{name}.tar"), "") for name in ("shop-0a", "shop-1b", "shop-front-0a"))
@@ -239,7 +240,7 @@ def test_going_back_to_an_earlier_image_of_the_same_name_imports_it_again(tmp_pa
 def test_the_cluster_stop_time_is_etcds_last_write(tmp_path: Path) -> None:
     platform = EmbeddedProvider(Folders(tmp_path / "cache", tmp_path))
     assert platform._last_etcd_write() == pytest.approx(time.time(), abs=60)
-    wal = platform.folders.node(EmbeddedNode(1)) / "etcd/member/wal"
+    wal = EmbeddedNode(1).folder(platform.folders) / "etcd/member/wal"
     wal.mkdir(parents=True)
     for name, written in (("0.wal", 1000), ("1.wal", 2000), ("1.tmp", 3000)):
         (wal / name).touch()

@@ -12,8 +12,8 @@ from holdfast.base.progress import ProgressReporter
 from holdfast.programs import go as golang
 from holdfast.programs import toolchain
 from holdfast.programs.commands import CommandFailed
-from holdfast_lab.embedded import programs
-from holdfast_lab.embedded.layout import Folders
+from holdfast_lab import programs
+from holdfast_lab.folders import Folders
 
 HANDLER = "module/internal/contour/handler.go"
 

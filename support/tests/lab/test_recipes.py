@@ -9,8 +9,7 @@ import pytest
 from holdfast.base.paths import examples_dir
 from holdfast.base.progress import ProgressReporter
 from holdfast.programs import conda, go_build
-from holdfast_lab import recipes
-from holdfast_lab.embedded import programs
+from holdfast_lab import programs, recipes
 from holdfast_lab.recipes import Recipe, build_context
 
 

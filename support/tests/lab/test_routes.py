@@ -10,9 +10,9 @@ from holdfast.base.progress import ProgressReporter
 from holdfast.programs import conda, toolchain
 from holdfast_lab.embedded import host, images, platform_images, routes
 from holdfast_lab.embedded.compiled import Compiled
-from holdfast_lab.embedded.layout import Folders
 from holdfast_lab.embedded.platform import EmbeddedProvider
 from holdfast_lab.embedded.prebuilt import Prebuilt
+from holdfast_lab.folders import Folders
 
 # Stands in for micromamba: makes the prefix that follows --prefix.
 CONDA = 'while [ "$1" != --prefix ]; do shift; done; /bin/mkdir -p "$2/bin"'

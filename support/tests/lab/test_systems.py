@@ -12,8 +12,8 @@ import yaml
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.progress import ProgressReporter
 from holdfast.profiles import load_profile
-from holdfast_lab import delivery, systems
-from holdfast_lab.embedded import programs, system_images
+from holdfast_lab import delivery, programs, systems
+from holdfast_lab.embedded import system_images
 from holdfast_lab.recipes import Recipe
 from holdfast_lab.systems import ExampleSystem
 from support.tests.acceptance.conftest import SYSTEMS

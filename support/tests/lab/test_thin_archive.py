@@ -59,8 +59,8 @@ def test_an_empty_store_gets_the_archive_itself(archive, tmp_path):
 
 
 def test_the_full_archive_is_sent_if_a_layer_was_garbage_collected(archive, store):
-    machines = MagicMock()
-    machines.folders.node.return_value = store.parent
+    machines, node = MagicMock(), MagicMock()
+    node.folder.return_value = store.parent
     machines.podman.exec.side_effect = [CommandFailed(["ctr"], 1, "content digest sha256:ab: not found"), ""]
-    EmbeddedCluster(machines)._import_archive(MagicMock(), ImageArchive(archive, ""))
+    EmbeddedCluster(machines)._import_archive(node, ImageArchive(archive, ""))
     assert [call.args[1][-1].endswith("/shop.tar") for call in machines.podman.exec.call_args_list] == [False, True]

@@ -9,8 +9,9 @@ from pathlib import Path
 from holdfast.base.progress import ProgressReporter
 from holdfast_lab import delivery, systems
 from holdfast_lab.embedded import images, platform_images, seed
-from holdfast_lab.embedded.layout import RUN_DIR, Folders
+from holdfast_lab.embedded.layout import RUN_DIR
 from holdfast_lab.embedded.prebuilt import Prebuilt
+from holdfast_lab.folders import Folders
 
 
 def build() -> list[Path]:

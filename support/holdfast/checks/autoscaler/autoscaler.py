@@ -12,6 +12,7 @@ from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.checks.quota import usage
 from holdfast.kube import ApiError, Json
 from holdfast.kube.lookups import condition_of, find
+from holdfast.kube.quantities import amount
 from holdfast.profiles.model import Profile
 from holdfast.profiles.workload import Autoscaler
 from holdfast.scenario.inspections.results import Inspection
@@ -27,7 +28,7 @@ _CONDITIONS = ("AbleToScale", "ScalingActive")
 
 def quantity(text: str) -> float:
     """Parse a Kubernetes quantity such as "150m" or "280Mi"."""
-    return float(usage.quantity(text))
+    return float(amount(text))
 
 
 @dataclass(frozen=True, slots=True)

@@ -11,8 +11,7 @@ from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.limits import scale_timeout
 from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.kube import ApiError
-from holdfast_lab import api
-from holdfast_lab.embedded import addons
+from holdfast_lab import addons, api
 from holdfast_lab.freshness import Object, condition, pod_ready, to_unix_time
 
 READY_WITHIN_S = 300.0

@@ -12,8 +12,9 @@ from holdfast.programs.cache import build_once, digest, mark_if_new
 from holdfast.programs.go_build import Patch
 from holdfast.programs.go_build import Program as Program
 from holdfast.programs.go_build import cache_key as cache_key
-from holdfast_lab.embedded.layout import HERE, Folders
+from holdfast_lab.folders import Folders
 
+_SOURCES = Path(__file__).resolve().with_name("programs")
 KUBERNETES = "v1.36.3"
 
 _VERSION = "k8s.io/component-base/version"
@@ -32,7 +33,7 @@ def _program(name: str, package: str, usually_s: float, module: str = "", **opti
 
     Programs in the same module compile their shared dependencies only once.
     """
-    return Program(name, package, usually_s, HERE / "programs" / (module or name), seldom_run=_SELDOM_RUN, **options)
+    return Program(name, package, usually_s, _SOURCES / (module or name), seldom_run=_SELDOM_RUN, **options)
 
 
 KUBE = _program("kube", "./kube", 440, link_flags=_KUBE_FLAGS, module="kubernetes")
