@@ -5,10 +5,10 @@ from __future__ import annotations
 from holdfast.checks.watch.command_step import declare_command
 from holdfast.runner import team_commands
 from holdfast.runner.grammar import when
-from holdfast.scenario.world import BehaveContext
+from holdfast.scenario.world import Context
 
 
 @when('the command "{command}" is run', hits=declare_command)
-def command_is_run(context: BehaveContext, command: str) -> None:
+def command_is_run(context: Context, command: str) -> None:
     """Run one of the profile's `commands`, and wait until what it started has settled. This cannot be undone."""
     team_commands.run_in_scenario(context, command)

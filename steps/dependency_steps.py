@@ -7,7 +7,7 @@ from holdfast.runner.grammar import then, when
 from holdfast.runner.vocabulary import Duration
 from holdfast.scenario.durations import inject_timed_fault
 from holdfast.scenario.injection.hits import Hits
-from holdfast.scenario.world import BehaveContext, World
+from holdfast.scenario.world import Context, World
 
 
 def _hits(_: World, span: Duration, dependency: str = "", **__: object) -> Hits:
@@ -16,30 +16,30 @@ def _hits(_: World, span: Duration, dependency: str = "", **__: object) -> Hits:
 
 
 @when('the dependency "{dependency}" does not respond for {span:Duration}', hits=_hits)
-def dependency_is_down(context: BehaveContext, dependency: str, span: Duration) -> None:
+def dependency_is_down(context: Context, dependency: str, span: Duration) -> None:
     """Drop the website's calls to a workload or an address in its `uses`. Traffic continues."""
     inject_timed_fault(context.world, lambda: outage.disturb(context.world, dependency, span))
 
 
 @when('the dependency "{dependency}" answers {delay:Duration} late for {span:Duration}', hits=_hits)
-def dependency_is_slow(context: BehaveContext, dependency: str, delay: Duration, span: Duration) -> None:
+def dependency_is_slow(context: Context, dependency: str, delay: Duration, span: Duration) -> None:
     """Delay the answers that the website gets from a workload or an address in its `uses`. Traffic continues."""
     inject_timed_fault(context.world, lambda: outage.disturb(context.world, dependency, span, delay))
 
 
 @when("a dependency of the website does not respond for {span:Duration}", hits=_hits)
-def any_dependency_is_down(context: BehaveContext, span: Duration) -> None:
+def any_dependency_is_down(context: Context, span: Duration) -> None:
     """Drop the calls to the only dependency. A feature with @needs.web.dependency runs once for each."""
     inject_timed_fault(context.world, lambda: outage.disturb(context.world, "", span))
 
 
 @when("a dependency of the website answers {delay:Duration} late for {span:Duration}", hits=_hits)
-def any_dependency_is_slow(context: BehaveContext, delay: Duration, span: Duration) -> None:
+def any_dependency_is_slow(context: Context, delay: Duration, span: Duration) -> None:
     """Delay the answers of the only dependency. A feature with @needs.web.dependency runs once for each."""
     inject_timed_fault(context.world, lambda: outage.disturb(context.world, "", span, delay))
 
 
 @then("pages that do not need the dependency keep working")
-def other_pages_keep_working(context: BehaveContext) -> None:
+def other_pages_keep_working(context: Context) -> None:
     """During the fault, every request for `independent_page`, or else `page`, succeeded, and a pod stayed ready."""
     rest_of_website.assert_kept_working(rest_of_website.observe(context.world))

@@ -26,7 +26,7 @@ from holdfast.scenario.injection import disturbances
 from holdfast.scenario.injection.hits import Hits, calls_to, hits_of
 from holdfast.scenario.injection.victim import Victim, hits_of_step_arguments
 from holdfast.scenario.platform.installation import Installation
-from holdfast.scenario.world import BehaveContext, World
+from holdfast.scenario.world import Context, World
 
 
 def _hits_of_proxy_setup(world: World, **_: object) -> Hits:
@@ -67,38 +67,38 @@ def _hits_of_late_calls(_: World, service: str, span: Duration, **__: object) ->
 
 
 @given("{load:Load} runs on a node that may be switched off", hits=hits_of_step_arguments)
-def load_runs_on_expendable_node(context: BehaveContext, load: Callable[[World], None]) -> None:
+def load_runs_on_expendable_node(context: Context, load: Callable[[World], None]) -> None:
     """Choose the node that a later step will fail. If needed, move the named pods or the database primary there."""
     load(context.world)
 
 
 @given("calls to the {service:Part} can be disturbed", hits=_hits_of_proxy_setup)
-def calls_can_be_disturbed(context: BehaveContext, service: str) -> None:
+def calls_can_be_disturbed(context: Context, service: str) -> None:
     """Route the calls through a proxy that counts them, and can delay, drop or reject them."""
     context.world.installation.route_through_proxy(context.world, service)
 
 
 @when("{victim:Victim} {loss:Loss}", hits=hits_of_step_arguments)
-def victim_is_lost(context: BehaveContext, victim: Victim, loss: str) -> None:
+def victim_is_lost(context: Context, victim: Victim, loss: str) -> None:
     """Inject a one-time fault, such as a crash. The same step gives a node its power back, or withdraws a release."""
     # "the primary database is killed without warning" calls `lose_leader` in failover/failures.py with PodLoss.KILL.
     victim.inject_one_off(context.world, loss)
 
 
 @when('the {store:Store} "{name}" that it uses crashes', hits=_hits_of_used_store)
-def used_store_crashes(context: BehaveContext, store: str, name: str) -> None:
+def used_store_crashes(context: Context, store: str, name: str) -> None:
     """Crash a store that the profile lists under the website's `uses`. Traffic continues."""
     dependencies.crash(context.world, name, store)
 
 
 @when('the {store:Store} "{name}" that it uses does not respond for {span:Duration}', hits=_hits_of_silence)
-def used_store_does_not_respond(context: BehaveContext, store: str, name: str, span: Duration) -> None:
+def used_store_does_not_respond(context: Context, store: str, name: str, span: Duration) -> None:
     """Drop all packets between the website and a store that keeps running."""
     inject_timed_fault(context.world, lambda: silence.cut_off_from_store(context.world, span, name, store))
 
 
 @when("{victim:Victim} loses {share:Percent} of its packets for {span:Duration}", hits=hits_of_step_arguments)
-def victim_loses_packets(context: BehaveContext, victim: Victim, share: Decimal, span: Duration) -> None:
+def victim_loses_packets(context: Context, victim: Victim, share: Decimal, span: Duration) -> None:
     """Drop incoming packets at random. Traffic continues."""
     inject_timed_fault(
         context.world, lambda: victim.inject_network_fault(context.world, disturbances.packet_loss(float(share), span))
@@ -106,7 +106,7 @@ def victim_loses_packets(context: BehaveContext, victim: Victim, share: Decimal,
 
 
 @when("{victim:Victim} sends its packets {late:Duration} late for {span:Duration}", hits=hits_of_step_arguments)
-def victim_is_late(context: BehaveContext, victim: Victim, late: Duration, span: Duration) -> None:
+def victim_is_late(context: Context, victim: Victim, late: Duration, span: Duration) -> None:
     """Delay outgoing packets. Traffic continues."""
     inject_timed_fault(
         context.world, lambda: victim.inject_network_fault(context.world, disturbances.packet_delay(float(late), span))
@@ -114,24 +114,24 @@ def victim_is_late(context: BehaveContext, victim: Victim, late: Duration, span:
 
 
 @when("{victim:Victim} {trouble:Trouble} for {span:Duration}", hits=hits_of_step_arguments)
-def victim_is_in_trouble(context: BehaveContext, victim: Victim, trouble: str, span: Duration) -> None:
+def victim_is_in_trouble(context: Context, victim: Victim, trouble: str, span: Duration) -> None:
     """Inject a lasting fault into the target, such as a hang. It ends by itself after this time."""
     inject_timed_fault(context.world, lambda: victim.inject_timed(context.world, trouble, span))
 
 
 @when("{victim:Victim} {trouble:Trouble} for up to {span:Duration}", hits=hits_of_step_arguments)
-def victim_is_in_trouble_until_judged(context: BehaveContext, victim: Victim, trouble: str, span: Duration) -> None:
+def victim_is_in_trouble_until_judged(context: Context, victim: Victim, trouble: str, span: Duration) -> None:
     """Inject a lasting fault into the target. It ends after this time, or once a later step has checked its effect."""
     inject_timed_fault(context.world, lambda: victim.inject_timed(context.world, trouble, span), up_to=True)
 
 
 @when("the {service:Part} answers {late:Duration} late for {span:Duration}", hits=_hits_of_late_calls)
-def service_answers_late(context: BehaveContext, service: str, late: Duration, span: Duration) -> None:
+def service_answers_late(context: Context, service: str, late: Duration, span: Duration) -> None:
     """Delay every call to the service, as a slow network would. Traffic continues."""
     inject_timed_fault(context.world, lambda: proxy_faults.delay(context.world, service, late, span))
 
 
 @when("the {service:Part} answers {late:Duration} late for up to {span:Duration}", hits=_hits_of_late_calls)
-def service_answers_late_until_judged(context: BehaveContext, service: str, late: Duration, span: Duration) -> None:
+def service_answers_late_until_judged(context: Context, service: str, late: Duration, span: Duration) -> None:
     """Delay every call to the service. This ends after that time, or once a later step has checked its effect."""
     inject_timed_fault(context.world, lambda: proxy_faults.delay(context.world, service, late, span), up_to=True)

@@ -7,23 +7,23 @@ from decimal import Decimal
 from holdfast.checks import outcomes
 from holdfast.runner.grammar import then
 from holdfast.runner.vocabulary import Duration
-from holdfast.scenario.world import BehaveContext
+from holdfast.scenario.world import Context
 
 
 @then("no data is lost")
-def no_data_is_lost(context: BehaveContext) -> None:
+def no_data_is_lost(context: Context) -> None:
     """Every write that the website or a store has confirmed is read back intact. Something must have been written."""
     outcomes.assert_no_data_lost(context.world)
 
 
 @then("the downtime is less than {limit:Duration}")
 @then("the downtime is at most {limit:Duration}")
-def downtime_is_within(context: BehaveContext, limit: Duration) -> None:
+def downtime_is_within(context: Context, limit: Duration) -> None:
     """No outage of the scenario's traffic was longer than this, even at the upper bound of the measurement."""
     outcomes.assert_downtime_within(context.world, limit)
 
 
 @then("the error rate stays below {share:Percent}")
-def error_rate_stays_below(context: BehaveContext, share: Decimal) -> None:
+def error_rate_stays_below(context: Context, share: Decimal) -> None:
     """Less than this share of the requests since the fault has failed."""
     outcomes.assert_error_rate_below(context.world, share)

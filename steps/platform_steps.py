@@ -11,11 +11,11 @@ from holdfast.checks.workloads import readiness, restarts
 from holdfast.runner.grammar import then, when
 from holdfast.runner.vocabulary import Duration
 from holdfast.scenario.platform import services, workloads
-from holdfast.scenario.world import BehaveContext
+from holdfast.scenario.world import Context
 
 
 @then("every part was running within {limit:Duration} after the installation")
-def every_part_is_running(context: BehaveContext, limit: Duration) -> None:
+def every_part_is_running(context: Context, limit: Duration) -> None:
     """Every workload has the profile's number of pods, all ready and at the current revision."""
     seconds_left = inspect_system(context.world, readiness.WorkloadsReadiness, readiness.read).left(limit)
     observe = readiness.state_poller(context.world.installation)
@@ -28,7 +28,7 @@ def every_part_is_running(context: BehaveContext, limit: Duration) -> None:
 
 
 @then("no part has crashed since the installation")
-def no_part_has_crashed(context: BehaveContext) -> None:
+def no_part_has_crashed(context: Context) -> None:
     """No container has run out of memory, exited with an error, or is unable to start."""
     pod_states = inspect_system(context.world, restarts.ContainerSnapshot, restarts.read_container_snapshot)
     restarts.note_restarts_of_unknown_cause(pod_states)
@@ -36,7 +36,7 @@ def no_part_has_crashed(context: BehaveContext) -> None:
 
 
 @then("during the next {span:Duration} no part restarts")
-def no_part_restarts(context: BehaveContext, span: Duration) -> None:
+def no_part_restarts(context: Context, span: Duration) -> None:
     """During this time, no pod is restarted, replaced or unable to run."""
     system = context.world.installation
     before = inspect_system(context.world, restarts.ContainerSnapshot, restarts.read_container_snapshot)
@@ -51,14 +51,14 @@ def no_part_restarts(context: BehaveContext, span: Duration) -> None:
 
 
 @then("each internal address leads to all of its ready pods, and to no others")
-def each_address_leads_to_ready_pods(context: BehaveContext) -> None:
+def each_address_leads_to_ready_pods(context: Context) -> None:
     """The endpoints of each Service are exactly its ready pods."""
     addresses = inspect_system(context.world, readiness.InternalAddresses, readiness.read_service_endpoints).addresses
     expect(addresses, services.have_ready_endpoints(), "A Service does not route to exactly the pods that are ready")
 
 
 @then("every database and cache server keeps its data on a disk of its own")
-def data_lies_on_own_disks(context: BehaveContext) -> None:
+def data_lies_on_own_disks(context: Context) -> None:
     """Each persistent volume has the profile's size, and really holds the data of one running server."""
     claims = inspect_system(context.world, volumes.ClaimInventory, volumes.read_claims)
     expect(
@@ -69,13 +69,13 @@ def data_lies_on_own_disks(context: BehaveContext) -> None:
 
 
 @when("the proxy calls the application at its internal address")
-def proxy_calls_application(context: BehaveContext) -> None:
+def proxy_calls_application(context: Context) -> None:
     """Send requests from a proxy pod to the application's Service, on every port in the profile."""
     context.world.things.put(request_logs.request_from_front_pod(context.world.installation))
 
 
 @then("the answers come from the installed version")
-def answers_come_from_installed_version(context: BehaveContext) -> None:
+def answers_come_from_installed_version(context: Context) -> None:
     """Every response reports the version that was installed."""
     matcher = request_logs.report_installed_version(context.world.installation.versions())
     expect(

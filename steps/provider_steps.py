@@ -6,7 +6,7 @@ from holdfast.checks import dependencies
 from holdfast.failover.external import provider
 from holdfast.runner.grammar import then, when
 from holdfast.scenario.injection.hits import Hits
-from holdfast.scenario.world import BehaveContext, World
+from holdfast.scenario.world import Context, World
 
 
 def _hits_of_failover(world: World, store: str) -> Hits:
@@ -28,24 +28,24 @@ def _hits_of_used_store(world: World, store: str, name: str) -> Hits:
 
 
 @when("the {store:Store} is failed over by its provider", hits=_hits_of_failover)
-def store_is_failed_over(context: BehaveContext, store: str) -> None:
+def store_is_failed_over(context: Context, store: str) -> None:
     """Run the profile's `fail_over` command, and wait until another server responds. This cannot be undone."""
     context.world.incident = provider.fail_over(context.world, store)
 
 
 @when('the {store:Store} "{name}" that it uses is failed over by its provider', hits=_hits_of_used_store)
-def used_store_is_failed_over(context: BehaveContext, store: str, name: str) -> None:
+def used_store_is_failed_over(context: Context, store: str, name: str) -> None:
     """Have the provider fail over a store that the profile lists under the website's `uses`. Traffic continues."""
     dependencies.fail_over(context.world, name, store)
 
 
 @then("the {store:Store} accepts writes again within the time that the profile allows")
-def store_accepts_writes_in_time(context: BehaveContext, store: str) -> None:
+def store_accepts_writes_in_time(context: Context, store: str) -> None:
     """The downtime during the provider's failover was no longer than `back_within_s` in the profile."""
     provider.require_writes_resume_in_time(context.world, store)
 
 
 @then("the {store:Store} is not empty and has no wrong data")
-def loss_is_counted(context: BehaveContext, store: str) -> None:
+def loss_is_counted(context: Context, store: str) -> None:
     """The store is not empty and has no wrong data. Lost writes are reported, but do not fail the step."""
     provider.require_no_corruption(context.world, store)

@@ -39,8 +39,7 @@ if TYPE_CHECKING:
     from holdfast.scenario.incident import inject_workload_fault as inject
     from holdfast.scenario.platform.installation import HttpClient, Installation
     from holdfast.scenario.platform.workloads import Pod, Workload
-    from holdfast.scenario.world import BehaveContext as Context
-    from holdfast.scenario.world import World
+    from holdfast.scenario.world import Context, World
 
 try:
     import fcntl  # noqa: F401 (locks and workers need this and other POSIX features)
@@ -92,7 +91,7 @@ _DEFINITIONS = {
     "Broken": "base.errors:Broken",
     "Cluster": "kube.client:Cluster",
     "ComplaintMatcher": "base.matchers.base:ComplaintMatcher",
-    "Context": "scenario.world:BehaveContext",
+    "Context": "scenario.world:Context",
     "Deadline": "base.waiting:Deadline",
     "Duration": "runner.vocabulary:Duration",
     "Explanation": "base.explanation:Explanation",

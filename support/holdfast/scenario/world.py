@@ -246,7 +246,7 @@ class World:
         self.clean_ups.add(name, action, keepable=keepable)
 
 
-class BehaveContext(Protocol):
+class Context(Protocol):
     """behave's context as the steps may use it."""
 
     suite: Suite

@@ -18,7 +18,7 @@ from holdfast.profiles.watch import parse_duration
 from holdfast.runner.feature_targets import target_of_feature
 from holdfast.runner.grammar import given, then, when
 from holdfast.scenario.traffic.traffic_guard import guard_of, start_traffic
-from holdfast.scenario.world import BehaveContext, World
+from holdfast.scenario.world import Context, World
 
 
 def _join_watch(world: World) -> None:
@@ -31,7 +31,7 @@ def _join_watch(world: World) -> None:
 
 
 @given(plan.PAGES.given)
-def pages_are_requested(context: BehaveContext) -> None:
+def pages_are_requested(context: Context) -> None:
     """Keep requesting the website's page: less often if its journey runs too."""
     system = context.world.installation
     _join_watch(context.world)
@@ -40,14 +40,14 @@ def pages_are_requested(context: BehaveContext) -> None:
 
 
 @given(plan.JOURNEY.given)
-def journey_is_repeated(context: BehaveContext) -> None:
+def journey_is_repeated(context: Context) -> None:
     """Keep repeating the website's journey, with its writes."""
     _join_watch(context.world)
     start_traffic(context.world, context.world.installation.customers("using the website"))
 
 
 @given(plan.WRITES.given)
-def store_is_written_to(context: BehaveContext) -> None:
+def store_is_written_to(context: Context) -> None:
     """Keep writing test data to the store."""
     world = context.world
     _join_watch(world)
@@ -78,33 +78,33 @@ def change_is_made(context: Any) -> None:
 
 
 @then("each confirmed write is read back")
-def writes_are_read_back(context: BehaveContext) -> None:
+def writes_are_read_back(context: Context) -> None:
     """No confirmed write is lost, altered or stored twice."""
     judging.assert_no_lost_writes(context.world)
 
 
 @then("outages are reported")
 @then("outages are limited to {limit}")
-def outages_are_limited(context: BehaveContext, limit: str = "") -> None:
+def outages_are_limited(context: Context, limit: str = "") -> None:
     """No period of failed or stalled requests was longer than the limit."""
     judging.assert_downtime(context.world, parse_duration(limit) if limit else None)
 
 
 @then("failures are reported")
 @then("failures are limited to {limit}")
-def failures_are_limited(context: BehaveContext, limit: str = "") -> None:
+def failures_are_limited(context: Context, limit: str = "") -> None:
     """At most this number or share of the requests has failed."""
     judging.assert_failed_requests(context.world, limit)
 
 
 @then("p95 latency is limited to {limit}")
-def latency_is_limited(context: BehaveContext, limit: str) -> None:
+def latency_is_limited(context: Context, limit: str) -> None:
     """95 % of the successful requests were answered within the limit."""
     judging.assert_latency(context.world, parse_duration(limit))
 
 
 @then("the change has settled within {limit}")
-def change_has_settled(context: BehaveContext, limit: str) -> None:
+def change_has_settled(context: Context, limit: str) -> None:
     """The rollouts and Jobs of the change were seen, and were over when the measurement ended. No Job has failed."""
     del limit  # the When step has applied it
     judging.require_settled(context.world)
