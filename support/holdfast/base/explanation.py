@@ -284,6 +284,14 @@ class Explanation:
         """Return a copy with a new headline. The old one becomes its first context, with this label."""
         return replace(self, headline=headline, context=[Detail(label, self.headline), *self.context])
 
+    def with_one_line_headline(self) -> Explanation:
+        """Return a copy whose headline is one line. The further lines, such as a library's message, follow it."""
+        headline, *lines = self.headline.split("\n")
+        if not lines:
+            return self
+        below = [*(Detail("", line) for line in lines), *(Detail(CAUSE, cause) for cause in self.causes)]
+        return replace(self, headline=headline, causes=(), context=[*below, *self.context])
+
     def prefixed(self, prefix: str) -> Explanation:
         """Return a copy whose headline begins with the prefix."""
         return replace(self, headline=prefix + self.headline)
@@ -305,6 +313,14 @@ class Explanation:
     def as_details(self, label: str = "") -> list[Detail]:
         """Return this explanation as details to embed in another one. The headline gets the given label."""
         return [Detail(label, self.headline), *self.entries()]
+
+
+def as_explanation(message: str | Explanation) -> Explanation:
+    """Return a plain string as an explanation. Its first line is the headline, and the others stay as they are."""
+    if isinstance(message, Explanation):
+        return message
+    headline, *lines = str(message).split("\n")
+    return Explanation(headline, details=[Detail("", line) for line in lines])
 
 
 def _as_texts(items: object) -> tuple[str, ...]:
@@ -332,6 +348,3 @@ def starts_with_slow_settings(complaints: Sequence[object]) -> bool:
 
 def is_lasting(complaint: Complaint) -> bool:
     return isinstance(complaint, Problem) and complaint.is_lasting
-
-
-complaint_text = str

@@ -7,8 +7,7 @@ from dataclasses import dataclass
 from datetime import datetime
 from functools import cached_property
 
-from holdfast.base.explanation import Explanation, Suggestion
-from holdfast.base.plain_text import as_explanation
+from holdfast.base.explanation import Explanation, Suggestion, as_explanation
 from holdfast.base.waiting import Deadline
 from holdfast.checks.web.customers import Customers
 from holdfast.discovery import namespace

@@ -16,6 +16,7 @@ from holdfast.base.errors import Unknown
 from holdfast.base.explanation import CAUSE, Complaint, Detail
 from holdfast.base.waiting import Deadline
 from holdfast.checks.autoscaler.autoscaler import autoscaler_namespace
+from holdfast.facts.stored_secrets import OutputMasker, log_masker
 from holdfast.failover.store import Store
 from holdfast.faults import intents
 from holdfast.kube import ApiError, Json
@@ -25,7 +26,6 @@ from holdfast.kube.workloads import failed_probes
 from holdfast.observer.install import NotInstalled
 from holdfast.observer.observer import ObserverError
 from holdfast.profiles.stores import DATABASE
-from holdfast.report.stored_secrets import OutputMasker, log_masker
 from holdfast.scenario.guards.safety import MEMBER_QUERY_TIMEOUT_S
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.services import endpoints_without_listener

@@ -13,12 +13,12 @@ from holdfast.checks.autoscaler import autoscaler
 from holdfast.checks.configuration import configuration, in_use
 from holdfast.checks.quota import capacity, quota, usage
 from holdfast.checks.workloads import readiness, restarts
+from holdfast.facts.attach import attach_text
 from holdfast.failover.base_store import BaseStore, find_any_store, no_primary_skip
 from holdfast.failover.external.store import OutsideStore
 from holdfast.failover.health_checks import InspectedMembers, InspectedPrimary
 from holdfast.failover.led_store import LedStore
 from holdfast.failover.store import Store
-from holdfast.report.attach import attach_text
 from holdfast.scenario.inspections.results import Inspection, conforms_to_profile
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import Workload

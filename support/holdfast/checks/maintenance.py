@@ -13,6 +13,8 @@ from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, adaptive_interval
 from holdfast.checks import budgets, failure_domains
 from holdfast.checks.workloads.replacement import start_counting_requests
+from holdfast.facts.attach import attach_table
+from holdfast.facts.caveats import attach_caveat
 from holdfast.failover.base_store import BaseStore, find_any_store
 from holdfast.failover.failover import prepare_failover, prepare_store_incident
 from holdfast.faults import means
@@ -22,8 +24,6 @@ from holdfast.kube import ApiError
 from holdfast.kube.admission import is_deferred_eviction
 from holdfast.kube.references import reference_to, resolve
 from holdfast.profiles.stores import member_of
-from holdfast.report.attach import attach_table
-from holdfast.report.caveats import attach_caveat
 from holdfast.scenario.incident import Incident
 from holdfast.scenario.injection import disturbances
 from holdfast.scenario.injection.hits import Hit, Whom, WorkloadSelector, store, website

@@ -14,6 +14,7 @@ from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
 from holdfast.checks import failure_domains
 from holdfast.checks.web.reach.proof import has_website_traffic, nodes_with_traffic
 from holdfast.checks.workloads.replacement import await_all_replicas
+from holdfast.facts.attach import attach_measurements
 from holdfast.failover import failures
 from holdfast.failover.store import Store
 from holdfast.faults import means
@@ -23,7 +24,6 @@ from holdfast.kube import Json, control_plane
 from holdfast.kube.workloads import claims_of
 from holdfast.observer.placement import CONTROL_PLANE
 from holdfast.profiles.stores import DATABASE, Server
-from holdfast.report.attach import attach_measurements
 from holdfast.scenario.incident import Incident
 from holdfast.scenario.injection.hits import Hit, Hits, Whom, WorkloadSelector, all_workloads, store, website
 from holdfast.scenario.injection.injector import affected_by_loss_of, injector, warm_up

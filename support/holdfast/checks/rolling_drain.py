@@ -17,11 +17,11 @@ from holdfast.checks.watch.endurance import keep_measuring
 from holdfast.checks.web.causes import causes_of_errors
 from holdfast.checks.workloads.fault_window import FaultWindow, measure_window
 from holdfast.checks.workloads.replacement import start_counting_requests
+from holdfast.facts.attach import attach_table
+from holdfast.facts.caveats import attach_caveat
 from holdfast.faults import means
 from holdfast.faults.drain import why_no_drain
 from holdfast.observer.placement import CONTROL_PLANE
-from holdfast.report.attach import attach_table
-from holdfast.report.caveats import attach_caveat
 from holdfast.scenario.guards.safety import PassedSafetyChecks
 from holdfast.scenario.injection.hits import Hit, Whom, all_workloads
 from holdfast.scenario.injection.injector import injector

@@ -331,11 +331,11 @@ def has_error_rate_at_most(percent: float) -> ComplaintMatcher[RequestStatistics
 
 
 def _allowing_for_gaps(
-    judge: Callable[[RequestStatistics], list[Complaint]], is_safe: Callable[[RequestStatistics], bool]
-) -> Callable[[RequestStatistics], list[str]]:
+    judge: Callable[[RequestStatistics], Sequence[Complaint]], is_safe: Callable[[RequestStatistics], bool]
+) -> Callable[[RequestStatistics], Sequence[Complaint]]:
     """Wrap `judge` so that a gap in the measurement turns a pass into Unknown, unless every group `is_safe` anyway."""
 
-    def complaints(statistics: RequestStatistics) -> list[str]:
+    def complaints(statistics: RequestStatistics) -> Sequence[Complaint]:
         problems = judge(statistics)
         if statistics.unobserved and not problems and not all(map(is_safe, [statistics, *statistics.groups.values()])):
             require_observed(statistics.unobserved)

@@ -6,7 +6,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
 from holdfast.base.english import the
-from holdfast.base.errors import Unknown
+from holdfast.base.errors import Unknown, explanation_of
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.clients.sql import SqlError
 from holdfast.failover.base_store import find_any_store
@@ -206,7 +206,7 @@ def _read_data_folders(system: Installation, entry_name: str, pod: Pod) -> list[
     try:
         folders = workload.data_folders(pod)
     except (SqlError, ObserverError, RespError) as error:
-        raise Unknown(f"could not query {pod.name} for its data directory: {error}") from error
+        raise Unknown(explanation_of(error).prefixed(f"could not query {pod.name} for its data directory: ")) from error
     return [DataFolder(folder, mount_point(workload, pod, folder)) for folder in folders]
 
 

@@ -6,11 +6,13 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 
 from holdfast.base.english import the
-from holdfast.base.errors import Broken, Skipped, Unknown, full_explanation_of
+from holdfast.base.errors import Broken, Skipped, Unknown
 from holdfast.base.explanation import Advice, Complaint, Explanation
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
 from holdfast.clients.sql import SqlError
+from holdfast.facts.attach import attach_text
+from holdfast.facts.caveats import attach_caveat
 from holdfast.failover.base_store import BaseStore
 from holdfast.failover.led_store import Leadership, LedStore
 from holdfast.findings import rules
@@ -19,8 +21,6 @@ from holdfast.findings.printing import finding_report_lines
 from holdfast.kube import ApiError
 from holdfast.observer.observer import ObserverError, RespError
 from holdfast.profiles.stores import NO_PODS
-from holdfast.report.attach import attach_text
-from holdfast.report.caveats import attach_caveat
 from holdfast.scenario.guards import safety
 from holdfast.scenario.guards.failover_managers import SECOND_PRIMARY
 from holdfast.scenario.guards.safety import MEMBER_QUERY_TIMEOUT_S
@@ -149,7 +149,7 @@ def require_safe_settings(world: World, store: BaseStore, whom: str = "the prima
         world.eventually(poll, has_no_data_loss_risks(), world.suite.limits.at_rest, reason)
     except Broken as broken:
         risks = [finding for finding in _attach_findings(store) if finding.rule.stops is Stops.PRIMARY]
-        explanation = full_explanation_of(broken)
+        explanation = broken.explanation
         broken.explanation = replace(explanation, advice=explanation.advice + Advice(suggested_fixes(risks)))
         raise
     findings = _attach_findings(store)

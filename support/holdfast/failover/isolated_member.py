@@ -12,14 +12,14 @@ from holdfast.base.errors import Broken, Skipped, Unknown
 from holdfast.base.expect import expect
 from holdfast.base.explanation import Complaint
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
+from holdfast.facts.attach import attach_table
+from holdfast.facts.caveats import attach_caveat
 from holdfast.failover.base_store import find_any_store
 from holdfast.failover.connections import connections_for_further_writer
 from holdfast.failover.failover import Failover
 from holdfast.failover.led_store import store_of
 from holdfast.observer.writer_limits import limit_writers
 from holdfast.profiles.stores import member_of
-from holdfast.report.attach import attach_table
-from holdfast.report.caveats import attach_caveat
 from holdfast.scenario.guards.safety import require_test_data_allowed
 from holdfast.scenario.incident import Incident, incident_of, wait_until
 from holdfast.scenario.judging.blame import attribute_to, record_causes

@@ -19,14 +19,14 @@ from holdfast.base.explanation import Complaint, Explanation
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import eventually
 from holdfast.clients.sql import SqlError
+from holdfast.facts.attach import attach_text
+from holdfast.facts.caveats import attach_caveat
+from holdfast.facts.writes import attach_writes
 from holdfast.failover.base_store import BaseStore, find_any_store, places_to_read, read_member
 from holdfast.failover.failover import Failover
 from holdfast.failover.led_store import LedStore
 from holdfast.observer.agent.runs import ABANDONED_MESSAGE
 from holdfast.profiles.stores import DATABASE
-from holdfast.report.attach import attach_text
-from holdfast.report.caveats import attach_caveat
-from holdfast.report.writes import attach_writes
 from holdfast.scenario.incident import Incident, incident_of
 from holdfast.scenario.injection.injector import recovery_tracker_of
 from holdfast.scenario.inspections.comparison import Comparison

@@ -3,18 +3,25 @@
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Iterator
+from dataclasses import asdict
 from pathlib import Path
 from typing import Any
 
 from holdfast.migrations import titles
+from holdfast.migrations.plain_text import parse_message
 
 Json = dict[str, Any]
+
+_AGREED_LIMITS = re.compile(r"\*\*Agreed for this platform \((\S+)\): (.*?)\.\*\*")
 
 
 def convert_result(result: Json, folder: Path) -> None:
     """Add what a stored result lacks, in place. `folder` holds its attachments."""
     _add_stable_names(result)
+    _add_explanations(result)
+    _add_agreed_limits(result)
     _add_observed_outages(result, folder)
     if charts := list(_sources(result, "What customers got")):  # drawn before there were timelines
         result["charts"] = charts
@@ -34,6 +41,23 @@ def _add_stable_names(result: Json) -> None:
         text = step.get("name", "").partition(" ")[2]
         if (former := titles.former_fault(folder, text)) != text:
             step.setdefault("parameters", []).append({"name": "stable_text", "value": former})
+
+
+def _add_explanations(item: Json) -> None:
+    """Add the fields of each message that was stored only as text, in a result and its steps."""
+    details = item.get("statusDetails") or {}
+    if details.get("message") and "explanation" not in details:
+        details["explanation"] = asdict(parse_message(str(details["message"])))
+    for step in item.get("steps", ()):
+        _add_explanations(step)
+
+
+def _add_agreed_limits(result: Json) -> None:
+    """Add the limits that the profile had changed. Up to c32943d3, only the description named them."""
+    names = {label["name"] for label in result.get("labels", ())}
+    for promise, changes in _AGREED_LIMITS.findall(str(result.get("description", ""))):
+        if (name := f"agreed_limit.{promise}") not in names:
+            result.setdefault("labels", []).append({"name": name, "value": changes})
 
 
 def _add_observed_outages(result: Json, folder: Path) -> None:

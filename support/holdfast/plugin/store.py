@@ -30,6 +30,7 @@ from holdfast.base.hosts import with_port
 from holdfast.base.matchers import ComplaintMatcher, Final, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, eventually, is_cluster_connection_error
 from holdfast.facts.attach import attach_table
+from holdfast.facts.caveats import attach_caveat
 from holdfast.facts.folders import is_watch_run
 from holdfast.failover.access import Access, access_denied, collect_all_problems
 from holdfast.failover.base_store import BaseStore, start_consumer, start_member_writer
@@ -59,7 +60,6 @@ from holdfast.profiles.stores import Server, StoreSection
 from holdfast.profiles.tls import ClientTls, section_from_boolean
 from holdfast.profiles.values import Credential, Name, NameOrEmpty, SecretKey, SecretKeyOrEmpty
 from holdfast.profiles.workload import WorkloadSection
-from holdfast.report.caveats import attach_caveat
 from holdfast.scenario.guards.safety import MEMBER_QUERY_TIMEOUT_S
 from holdfast.scenario.judging.blame import record_causes
 from holdfast.scenario.platform.installation import Installation

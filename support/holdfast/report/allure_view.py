@@ -14,6 +14,7 @@ from typing import Any
 from holdfast.base.explanation import labelled
 from holdfast.report.attempts import CONFIG_DIGEST_LABEL, SETTINGS_LABEL
 from holdfast.report.labels import (
+    AGREED_LIMIT_PREFIX,
     NO_SYSTEM,
     RUN_ERRORS_GROUP,
     STABLE_FEATURE_LABEL,
@@ -63,7 +64,7 @@ def shape(result: dict[str, Any]) -> None:
     """Shorten what Allure shows above and between a result's steps, in place."""
     _empty_failed_steps(result)
     _shorten_message(result, _trace_footer(result))
-    result["labels"] = [label for label in result.get("labels", ()) if label["name"] not in _INTERNAL_LABELS]
+    result["labels"] = [label for label in result.get("labels", ()) if not _is_internal(label["name"])]
     _rename_top_group(result)
     for step in result.get("steps", ()):
         if parameters := step.get("parameters"):
@@ -124,6 +125,10 @@ def _trace_footer(result: dict[str, Any]) -> str:
     if name := _CATEGORY_NAMES.get("flaky" if details.get("flaky") else category):
         lines.append(labelled("Category", name))
     return "\n".join(lines)
+
+
+def _is_internal(label_name: str) -> bool:
+    return label_name in _INTERNAL_LABELS or label_name.startswith(AGREED_LIMIT_PREFIX)
 
 
 def _shorten_message(item: dict[str, Any], footer: str = "") -> None:

@@ -9,7 +9,6 @@ from pathlib import Path
 
 from holdfast.facts.attach import read_attached
 from holdfast.facts.caveats import CAVEAT_ATTACHMENT
-from holdfast.facts.caveats import attach_caveat as attach_caveat
 from holdfast.facts.left_records import read_left_notices
 from holdfast.report.verdict import read_raw_results
 

@@ -4,12 +4,10 @@ from __future__ import annotations
 
 import io
 import sys
-from dataclasses import replace
 from typing import Any, TextIO
 
-from holdfast.base.errors import Broken, ExplainedError, full_explanation_of
+from holdfast.base.errors import ExplainedError
 from holdfast.base.explanation import Explanation
-from holdfast.base.plain_text import parse_message
 from holdfast.facts.redaction import redact, replace_control_characters
 from holdfast.report.stored_explanation import redact_explanation
 
@@ -67,21 +65,10 @@ def redact_statement(statement: Any) -> None:
 
 def redact_error(error: BaseException) -> None:
     """Redact an error's arguments and explanation in place. A message built from other attributes is not affected."""
-    if isinstance(error, ExplainedError) and error.args == (str(error),):
-        error.set_explained_message(_sanitise(str(error)), _redacted_explanation_of(error))
+    if isinstance(error, ExplainedError):
+        error.explanation = redact_explanation(error.explanation, _sanitise)
     else:
         error.args = tuple(_redact_argument(argument) for argument in error.args)
-
-
-def _redacted_explanation_of(error: ExplainedError) -> Explanation:
-    """Return an error's full explanation with secrets masked, including secrets that span several lines."""
-    explanation = redact_explanation(full_explanation_of(error), _sanitise)
-    message = error.whole if isinstance(error, Broken) and error.whole else str(error)
-    redacted_message = _sanitise(message)
-    if redacted_message in (message, str(explanation)):
-        return explanation
-    # Reading a plugin's text into fields can reorder its lines, after which a secret of several lines is not found.
-    return replace(parse_message(redacted_message), findings=explanation.findings, stop=explanation.stop)
 
 
 def _redact_argument(argument: object) -> object:

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
-from holdfast.base import plain_text
 from holdfast.base.explanation import (
     AFTERWARDS,
     CAUSE,
@@ -86,9 +85,6 @@ def _build_issue(results: Sequence[ScenarioResult]) -> Issue:
     explanation = first.explanation
     observations = list(explanation.observations) or explanation.texts(SEEN)[:1]  # or those of a quoted error
     remedies = explanation.texts(REMEDY)
-    if not first.has_stored_explanation:
-        observations = plain_text.without_ledger_entries(observations)
-        remedies = [plain_text.bare_remedy(remedy) for remedy in remedies]
 
     reasons = dict.fromkeys(_fit_on_one_line(reason) for reason in _reasons(explanation, observations))
     commands = dict.fromkeys(result.explanation.advice.prove or result.rerun_command for result in results)

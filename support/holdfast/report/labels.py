@@ -29,6 +29,7 @@ RUN_ERROR_NAME = "The run as a whole"
 SUBJECT_LABEL = "subject"  # the result label that holds the id of the target under test
 USER_SCENARIO_LABEL = "own"  # the result label that holds the file and line of a user-written scenario
 # The result labels with a shipped scenario's stable names, and the parameter with the stable text of a When step.
+AGREED_LIMIT_PREFIX = "agreed_limit."  # with a promise id, the label that says how the profile has changed its limits
 STABLE_FEATURE_LABEL = "stable_feature"
 STABLE_SCENARIO_LABEL = "stable_scenario"
 STABLE_TEXT_PARAMETER = "stable_text"
@@ -95,6 +96,8 @@ def labels_of(scenario: Any) -> list[Label]:
         labels.append(Label(name=SUBJECT_LABEL, value=subject))
     if is_user_feature(scenario.filename):
         labels.append(Label(name=USER_SCENARIO_LABEL, value=str(scenario.location)))
+    for limit in getattr(scenario, "agreed_limits", ()):
+        labels.append(Label(name=AGREED_LIMIT_PREFIX + limit.promise, value=limit.changes))
     if id_of(scenario):
         names = stable_names_of(scenario)
         labels.append(Label(name=STABLE_FEATURE_LABEL, value=names.feature))
@@ -174,7 +177,11 @@ def description_of(scenario: Any) -> str:
     """Return a scenario's description as Markdown, followed by its promises and the texts of its rule and feature."""
     rule = rule_of(scenario)
     catalogue = promises()
-    parts = [_join_lines(scenario.description)]
+    remarks = [
+        f"**Agreed for this platform ({limit.promise}): {limit.changes}.** {limit.reason}"
+        for limit in getattr(scenario, "agreed_limits", ())
+    ]
+    parts = [_join_lines([*(scenario.description or ()), *remarks])]
     for tag in tags_of(scenario):
         if tag in catalogue:
             parts.append(f"**Promised ({tag}):** {catalogue[tag].title}")

@@ -31,11 +31,12 @@ from holdfast.base.explanation import (
     Detail,
     Explanation,
     Suggestion,
+    as_explanation,
 )
-from holdfast.base.plain_text import as_explanation, parse_message
 from holdfast.base.shortening import merge_complaints
 from holdfast.facts.redaction import redact
 from holdfast.report.advice import add_advice
+from holdfast.report.stored_explanation import redact_explanation
 
 PASSED, FAILED, BROKEN, SKIPPED = "passed", "failed", "broken", "skipped"
 
@@ -64,16 +65,9 @@ class AllureOutcome:
     error: BaseException | None = None
 
     def __init__(
-        self,
-        status: str,
-        explanation: Explanation | str = "",
-        trace: str = "",
-        error: BaseException | None = None,
-        *,
-        message: str | None = None,  # the released name of `explanation`
+        self, status: str, explanation: Explanation | str = "", trace: str = "", error: BaseException | None = None
     ) -> None:
-        explanation = as_explanation(explanation if message is None else message)
-        vars(self).update(status=status, explanation=explanation, trace=trace, error=error)
+        vars(self).update(status=status, explanation=as_explanation(explanation), trace=trace, error=error)
 
     @property
     def message(self) -> str:
@@ -118,17 +112,14 @@ def is_self_explanatory(error: BaseException | None) -> bool:
 
 def describe_error(error: BaseException) -> Explanation:
     """Return an error's redacted message, preceded by its class unless it is an assertion or one of holdfast's own."""
-    text = redact(str(error)).strip()  # first, because parsing can separate the lines of a secret
+    text = redact(str(error)).strip()
     if not text:
         return Explanation(_EMPTY_ASSERTION_MESSAGE if isinstance(error, AssertionError) else type(error).__name__)
     explanation = explanation_of(error)
-    if text != str(error):  # such as hamcrest's messages, which begin and end with a line break
-        explanation = replace(
-            parse_message(text),
-            findings=explanation.findings,
-            blames_settings=explanation.blames_settings,
-            stop=explanation.stop,
-        )
+    if text != str(explanation):
+        explanation = redact_explanation(explanation)
+    if text != str(explanation):  # such as hamcrest's messages, which begin and end with a line break
+        explanation = replace(as_explanation(text), findings=explanation.findings, stop=explanation.stop)
     if isinstance(error, AssertionError) or is_self_explanatory(error):
         return explanation
     return explanation.prefixed(f"{type(error).__name__}: ")
@@ -342,7 +333,7 @@ def _with_hook_error(outcome: AllureOutcome, scenario: Any) -> AllureOutcome:
     if error is not None and str(error) and text.endswith(str(error)) and "\n" not in text.removesuffix(str(error)):
         later = explanation_of(error).prefixed(text.removesuffix(str(error)))
     else:  # behave keeps several errors, or one with its stack trace, only as text
-        later = parse_message(text)
+        later = as_explanation(text)
     return replace(outcome, explanation=outcome.explanation.followed_by(later, AFTERWARDS))
 
 
@@ -351,7 +342,7 @@ def _hook_outcome(entity: Any) -> AllureOutcome:
     error = entity.exception
     text = redact(str(entity.error_message or "")).strip()
     if error is None:
-        return AllureOutcome(BROKEN, parse_message(text).with_headline(INCONCLUSIVE_HEADLINE))
+        return AllureOutcome(BROKEN, as_explanation(text).with_headline(INCONCLUSIVE_HEADLINE))
     trace = trace_of(error, _stored_traceback(entity))
     if isinstance(error, AssertionError) and text.startswith("HOOK-ERROR in after_"):
         return AllureOutcome(FAILED, describe_error(error), trace, error)
@@ -364,7 +355,7 @@ def _hook_outcome(entity: Any) -> AllureOutcome:
         explanation = Explanation(headline).followed_by(describe_error(error).prefixed(f"In {hook}: "))
     if "\nHOOK-ERROR" in text:
         further_errors = _HOOK_ERROR.sub("", text.split("\n", 1)[1])
-        explanation = explanation.followed_by(parse_message(further_errors))
+        explanation = explanation.followed_by(as_explanation(further_errors))
     return AllureOutcome(BROKEN, explanation, trace, error)
 
 

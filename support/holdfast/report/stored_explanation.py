@@ -12,8 +12,16 @@ from typing import Any
 import attr
 from allure_commons.model2 import StatusDetails
 
-from holdfast.base.explanation import Advice, CitedFinding, Detail, Explanation, RunStop, Suggestion
-from holdfast.base.plain_text import parse_message
+from holdfast.base.explanation import (
+    Advice,
+    CitedFinding,
+    Detail,
+    Explanation,
+    RunStop,
+    Suggestion,
+    as_explanation,
+    labelled,
+)
 from holdfast.base.public_text import PUBLIC_TEXT
 from holdfast.base.timeline import TimelineEntry
 from holdfast.facts.redaction import redact
@@ -42,9 +50,9 @@ def explanation_in_details(details: StatusDetails | None) -> Explanation:
 
 
 def explanation_in(stored: Mapping[str, Any]) -> Explanation:
-    """Return the explanation of a stored result or step. An earlier release has stored only the message."""
+    """Return the explanation of a stored result or step."""
     details = stored.get("statusDetails") or {}
-    return _read_stored_explanation(details) or parse_message(str(details.get("message") or ""))
+    return _read_stored_explanation(details) or as_explanation(str(details.get("message") or ""))
 
 
 def explanations_by_message(stored: Mapping[str, Any]) -> dict[str, Explanation]:
@@ -128,12 +136,20 @@ def redact_explanation(explanation: Explanation, redact_text: Callable[[str], st
     as_a_whole = redact_text(str(explanation))
     if as_a_whole == str(by_field):
         return by_field
-    # A secret spans several fields, such as a private key in a plugin's text, or only its label gives it away.
-    return replace(
-        parse_message(as_a_whole),
-        findings=by_field.findings,
-        blames_settings=by_field.blames_settings,
-        stop=by_field.stop,
+    # Only its label gives a secret away, or it spans several observations.
+    entries = [_redact_entry(entry, redact_text) for entry in replace(explanation, advice=Advice()).entries()]
+    by_entry = Explanation(by_field.headline, details=entries, advice=by_field.advice)
+    # Otherwise it spans several entries, as a private key does.
+    redacted = by_entry if str(by_entry) == as_a_whole else as_explanation(as_a_whole)
+    return replace(redacted, findings=by_field.findings, blames_settings=by_field.blames_settings, stop=by_field.stop)
+
+
+def _redact_entry(entry: Detail, redact_text: Callable[[str], str]) -> Detail:
+    """Mask secrets in an entry as it is rendered, with its label."""
+    line = redact_text(str(entry))
+    prefix = labelled(entry.label, "")
+    return (
+        Detail(entry.label, line.removeprefix(prefix)) if entry.label and line.startswith(prefix) else Detail("", line)
     )
 
 

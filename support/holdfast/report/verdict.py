@@ -18,10 +18,9 @@ from allure_commons.utils import md5
 
 from holdfast.base.english import counted
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.base.explanation import Explanation
-from holdfast.base.plain_text import parse_message
+from holdfast.base.explanation import Explanation, as_explanation
 from holdfast.migrations.results import convert_result
-from holdfast.report.labels import RUN_ERROR_NAME, STABLE_FEATURE_LABEL, STABLE_SCENARIO_LABEL
+from holdfast.report.labels import AGREED_LIMIT_PREFIX, RUN_ERROR_NAME, STABLE_FEATURE_LABEL, STABLE_SCENARIO_LABEL
 from holdfast.report.stored_explanation import explanation_in, explanations_by_message
 from holdfast.report.subjects import ReportTarget, name_targets
 
@@ -42,7 +41,6 @@ VERDICT_PHRASES = (
 PROMISE_PARAMETER = "promise"  # the Allure parameter of a step that checks only one of its scenario's promises
 RERUN_COMMAND_LABEL = "again"  # the result label with the command that reruns a failure on its cluster and profile
 MAX_LINE_CHARS = 1000  # summaries cut a line after this many characters; the result has the full text
-_AGREED = re.compile(r"\*\*Agreed for this platform \((\S+)\): (.*?)\.\*\*")  # as runner/agreed_limits.py writes it
 _TOPOLOGY_TAG = re.compile(r"needs\.\w+\.(no_)?(leader|failover)")  # a store matches one tag of each pair
 # The wait for all members before their data is read. "Complete" is a synonym.
 _RECOVERY_STEP = re.compile("is (healthy|complete) again")
@@ -87,7 +85,7 @@ class ScenarioResult:
     split_from: ScenarioResult | None = field(default=None, compare=False, repr=False)  # see `split_by_promise`
     rerun_command: str = ""
     topologies: frozenset[str] = frozenset()  # the store topologies that the scenario requires, such as "no_leader"
-    # The fields of `message` and of the messages in `outcomes_by_promise`. Earlier releases have not stored them.
+    # The fields of `message` and of the messages in `outcomes_by_promise`.
     explanations: Mapping[str, Explanation] = field(default_factory=dict, compare=False, repr=False)
     steps: Sequence[ReportedStep] = field(default=(), compare=False, repr=False)
     stable_feature: str = ""  # see scenario_ids.py; empty for a scenario without an id
@@ -101,14 +99,9 @@ class ScenarioResult:
         return next(iter(with_its_message or red_steps), None)
 
     @property
-    def has_stored_explanation(self) -> bool:
-        """Whether the result has its explanation as fields, and not only as text."""
-        return self.message in self.explanations
-
-    @property
     def explanation(self) -> Explanation:
         """Why the scenario failed, was inconclusive or was skipped."""
-        return self.explanations.get(self.message) or parse_message(self.message)
+        return self.explanations.get(self.message) or as_explanation(self.message)
 
     def split_by_promise(self) -> list[ScenarioResult]:
         """Split this result into one for each group of promises with the same status and message.
@@ -511,7 +504,11 @@ def parse_result(raw_result: Mapping[str, Any]) -> ScenarioResult:
         is_disruptive=("tag", "disruptive") in labels or ("tag", "destructive") in labels,
         user_location=str(label_values.get("own", "")),
         feature=str(label_values.get("feature", "")),
-        overridden_limits=dict(_AGREED.findall(str(raw_result.get("description", "")))),
+        overridden_limits={
+            name.removeprefix(AGREED_LIMIT_PREFIX): value
+            for name, value in labels
+            if name.startswith(AGREED_LIMIT_PREFIX)
+        },
         history_id=str(raw_result.get("historyId", "")),
         outcomes_by_promise=outcomes,
         rerun_command=str(label_values.get(RERUN_COMMAND_LABEL, "")),

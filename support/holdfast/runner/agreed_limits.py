@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping
+from dataclasses import dataclass
 from datetime import date
 from typing import Any
 
@@ -13,16 +14,24 @@ from holdfast.runner.own_steps import meaning_of
 from holdfast.runner.reading.spelling import normalize_units
 
 
+@dataclass(frozen=True)
+class AgreedLimit:
+    """How the profile has changed the limits of one of a scenario's promises."""
+
+    promise: str
+    changes: str  # such as "60 seconds instead of 30 seconds"
+    reason: str
+
+
 def apply_limits(feature: Any, limits: Mapping[str, ChangedLimit]) -> None:
-    """Put the profile's custom limits into a feature's steps, and add the reason to each scenario's description."""
+    """Put the profile's custom limits into a feature's steps, and record them as each scenario's `agreed_limits`."""
     if not limits:
         return
     for scenario in feature.walk_scenarios():
         for promise in sorted(limits.keys() & set(map(str, scenario.effective_tags))):
             if changes := _replace_limits(scenario, limits[promise].words):
-                # report/verdict.py parses this remark.
-                remark = f"**Agreed for this platform ({promise}): {', '.join(changes)}.** {limits[promise].reason}"
-                scenario.description = [*scenario.description, remark]
+                agreed = AgreedLimit(promise, ", ".join(changes), limits[promise].reason)
+                scenario.agreed_limits = [*getattr(scenario, "agreed_limits", ()), agreed]
 
 
 def _replace_limits(scenario: Any, new_by_old: Mapping[str, str]) -> list[str]:

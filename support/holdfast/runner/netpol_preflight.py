@@ -11,7 +11,7 @@ from functools import cache
 from hamcrest import equal_to
 
 from holdfast.base.cleaning import CleanUps
-from holdfast.base.errors import Broken, Unknown
+from holdfast.base.errors import Broken, Unknown, explanation_of
 from holdfast.base.waiting import Deadline, eventually
 from holdfast.clients.reachability import ConnectionOutcome, ConnectionTarget, try_tcp_connects
 from holdfast.kube import Cluster
@@ -84,5 +84,6 @@ def await_enforcement(try_connections: ConnectionTest) -> str:
         last = try_connections()
         if last["free"] is ConnectionOutcome.ANSWERED and last["fenced"] is ConnectionOutcome.ANSWERED:
             return _NOT_ENFORCED
-        raise Unknown(f"it is unknown whether NetworkPolicies are enforced here.\n{error}") from error
+        headline = "it is unknown whether NetworkPolicies are enforced here."
+        raise Unknown(explanation_of(error).with_headline(headline)) from error
     return ""

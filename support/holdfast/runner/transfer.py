@@ -73,7 +73,6 @@ def _pack_error(error: BaseException) -> Json:
     """Serialise an exception with its explanation and exit code."""
     return {
         "class": type(error).__name__,
-        "text": str(error),
         "explanation": to_json(explanation_of(error)),
         "exit_code": getattr(error, "exit_code", None),
     }
@@ -85,5 +84,4 @@ def _restore_error(statement: Any, packed: Json) -> None:
     if error := packed["error"]:
         # JUnit shows the name of the class; the runner asks for the exit code of a refusal.
         attributes = {} if error["exit_code"] is None else {"exit_code": error["exit_code"]}
-        statement.exception = type(error["class"], (ExplainedError,), attributes)()
-        statement.exception.set_explained_message(error["text"], from_json(error["explanation"]))
+        statement.exception = type(error["class"], (ExplainedError,), attributes)(from_json(error["explanation"]))

@@ -1,4 +1,4 @@
-"""Explanations, the errors that carry them, and what plugins may do with both."""
+"""Explanations, and the errors that carry them."""
 
 import copy
 import pickle
@@ -12,7 +12,6 @@ from holdfast.base.expect import expect
 from holdfast.base.explanation import LAST_ERROR, REMEDY, Advice, Detail, Explanation, Final, Suggestion
 from holdfast.base.matchers.base import ComplaintMatcher, without_complaints
 from holdfast.base.ownership import NotOwned
-from holdfast.base.plain_text import parse_message
 from holdfast.base.timeline import TimelineEntry
 from holdfast.base.waiting import eventually, throughout
 from holdfast.findings.rules import SLOW_FAILOVER
@@ -33,7 +32,7 @@ FULL = Explanation(
     notes=[Detail("Also", "Data is lost.")],
     advice=Advice((Suggestion("[a] Scale.", "spec:\n  replicas: 2", ["a"]),), "holdfast test", (Suggestion("logs"),)),
 )
-AS_RELEASED = """\
+RENDERED = """\
 Orders failed.
 Known:     WS-1 is known
 Cause:     web-0 is not ready
@@ -53,40 +52,23 @@ Look at:   logs"""
 
 
 def test_every_field_is_rendered_in_its_place():
-    assert str(FULL) == AS_RELEASED
-
-
-def test_a_message_of_an_earlier_release_is_read_into_fields():
-    assert parse_message(AS_RELEASED) == FULL
-    assert parse_message(AS_RELEASED).advice.changes[0].codes == ("a",)
-
-
-@pytest.mark.parametrize(
-    "text",
-    [
-        "",
-        "\nExpected: 1\n     but: was 2\n",
-        "A.\nRemedy:    r\nSeen:      s\n  more\nCause:     c",
-        "A.\nTimeline:  x",
-    ],
-)
-def test_unusual_text_keeps_its_lines_and_their_order(text):
-    assert str(parse_message(text)) == text
+    assert str(FULL) == RENDERED
 
 
 @pytest.mark.parametrize("error_class", [Broken, Unknown, Skipped, AssertionError, RuntimeError])
-def test_a_plugins_string_stays_as_it_is_and_has_fields(error_class):
-    text = "It is down.\nLook at:   the log\nSeen: no answer\nRemedy: Start it."
+def test_a_plain_string_stays_as_it_is_and_its_labels_mean_nothing(error_class):
+    lines = ["Look at:   the log", "Seen: no answer", "Remedy: Start it."]
+    text = "\n".join(["It is down.", *lines])
     error = error_class(text)
     assert error.args == (text,)
-    assert explanation_of(error).observations == ("no answer",)
-    assert explanation_of(error).remedies == ("Start it.",)
+    assert explanation_of(error) == Explanation("It is down.", details=[Detail("", line) for line in lines])
 
 
-def test_a_plugins_string_is_still_shortened():
-    error = Broken("Down.\nSeen:      " + "; ".join(f"thing {number} is wrong" for number in range(90)))
-    assert "thing 89" not in str(error)
-    assert "thing 89" in error.whole
+def test_a_headline_of_several_lines_keeps_the_other_fields_and_their_order():
+    error = Unknown(Explanation("Down:\nno route", causes=["no disk"], observations=["503"], remedies=["Wait."]))
+    explanation = explanation_of(error)
+    assert (explanation.headline, explanation.observations, explanation.remedies) == ("Down:", ("503",), ("Wait.",))
+    assert str(explanation) == str(error)
 
 
 def test_a_single_item_or_a_generator_may_stand_for_a_list():
@@ -108,7 +90,7 @@ def test_text_in_a_field_for_objects_is_rejected_at_once(field):
     "error",
     [
         Broken(replace(FULL, findings=[FINDING])),
-        Unknown("a", 2),
+        Unknown("a"),
         AccessDenied(FULL, certain=True),
         Refusal(FULL, "Try later.", ExitCode.USAGE),
         NotOwned("the table"),
@@ -118,18 +100,6 @@ def test_an_error_can_be_copied_and_pickled(error, duplicate):
     twin = duplicate(error)
     assert (type(twin), twin.args, vars(twin)) == (type(error), error.args, vars(error))
     assert twin.explanation == error.explanation
-
-
-def test_a_message_that_a_plugin_has_changed_counts():
-    error = Unknown(FULL)
-    error.args = ("Something else.",)
-    assert explanation_of(error) == Explanation("Something else.")
-
-
-def test_a_plugins_error_may_have_its_own_attribute_called_explanation():
-    error = Unknown("Down.")
-    error.explanation = "mine"
-    assert (error.explanation, explanation_of(error)) == ("mine", Explanation("Down."))
 
 
 def test_a_refusal_has_its_remedy_in_the_headline():

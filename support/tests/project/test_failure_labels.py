@@ -1,4 +1,4 @@
-"""Only the renderer writes the labels of a failure's message, and only the reader of plain text looks for them."""
+"""Only the renderer writes the labels of a failure's message, and only the migration of old results looks for them."""
 
 import ast
 import re
@@ -15,7 +15,7 @@ FOLDERS = [
     SUPPORT.parent / "steps",
     *SUPPORT.glob("holdfast_examples/*/binding"),
 ]
-ALLOWED = {package_dir() / "base" / "explanation.py", package_dir() / "base" / "plain_text.py"}
+ALLOWED = {package_dir() / "base" / "explanation.py", package_dir() / "migrations" / "plain_text.py"}
 LABELS = "Seen|Cause|Why|Remedy|Meanwhile|Promised|Timeline|Last error|Also|Afterwards|Change|Prove|Look at"
 # A known label, or any word that is padded to the column of the texts.
 LABEL = re.compile(rf"^\^?(?:{LABELS}):|^(?=.{{9}}  (?! ))[A-Z][a-z]+:  ", re.MULTILINE)

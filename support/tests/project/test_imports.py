@@ -24,13 +24,14 @@ _LAYERS = (
     "clients findings profiles",
     "observer",
     "clusters facts",
-    "faults report",
+    "faults",
     "scenario",
     "discovery",
     "failover",
     "stores journeys",
     "checks",
-    "runner plugin",
+    "plugin report",
+    "runner",
     "__init__ commands",
     "cli",
 )
@@ -181,6 +182,13 @@ def upward_imports(files: Files) -> Iterator[str]:
             yield f"{path} imports {imported}"
 
 
+def report_in_steps(files: Files) -> Iterator[str]:
+    """Steps record facts, and the report reads them afterwards."""
+    for path, imported in _edges(files, "steps/"):
+        if imported.is_relative_to("holdfast/report"):
+            yield f"{path} imports {imported}"
+
+
 def library_in_the_agent(files: Files) -> Iterator[str]:
     for path, imported in _edges(files, _AGENT + "/"):
         if imported.parts[0] == "holdfast" and not imported.is_relative_to(_AGENT):
@@ -297,7 +305,8 @@ _BREACHES: list[tuple[Rule, str, str]] = [
     (without_layer, "holdfast/backups/restore.py", ""),
     (without_layer, "holdfast/backups.py", ""),
     (upward_imports, "holdfast/kube/new.py", "def late():\n    from holdfast.scenario import world"),
-    (upward_imports, "holdfast/faults/new.py", "import holdfast.report.verdict"),
+    (upward_imports, "holdfast/checks/new.py", "import holdfast.report.verdict"),
+    (report_in_steps, "steps/new_steps.py", "from holdfast.report import verdict"),
     (upward_imports, "holdfast/base/new.py", "from ..kube import client"),
     (upward_imports, "holdfast/checks/new.py", "from holdfast import then"),
     (upward_imports, "holdfast/runner/new.py", "import holdfast_examples"),

@@ -114,7 +114,7 @@ def failures(folder: Path, is_failing: Any, *, struck: bool = True) -> list[Faul
         attached.append({"name": name, "source": name})
 
     with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(outages, "attach_json", attach)
+        patch.setattr("holdfast.facts.outages.attach_json", attach)
         lifecycle.finish_scenario(world, failed=False, abort=MagicMock())
     steps = [
         {"name": "When a new version is released"},

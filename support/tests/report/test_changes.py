@@ -11,7 +11,7 @@ from holdfast.base.feature_files import read
 from holdfast.base.paths import shipped_dir
 from holdfast.facts.outages import PublishedOutage
 from holdfast.report import changes, first_page
-from holdfast.report.labels import description_of
+from holdfast.report.labels import AGREED_LIMIT_PREFIX, description_of, labels_of
 from holdfast.report.model import read_run
 from holdfast.report.outages import read_fault_outages
 from holdfast.report.summary import summary
@@ -178,13 +178,14 @@ def test_a_damaged_file_is_named_and_the_trends_start_again(run, tmp_path, capfd
 
 
 def test_a_limit_that_the_profile_has_changed_stands_beside_its_promise(run):
-    file = run("failed") / "a-result.json"
-    file.write_text(json.dumps(json.loads(file.read_text()) | {"description": agreed_description()}))
-    page = first_page.render(read_run(file.parent, read_run_verdict(file.parent)))
-    assert "Agreed here: 1 second instead of 30 seconds." in page
-
-
-def agreed_description():
     feature = read(shipped_dir() / "features/postgres/failover.feature")
     apply_limits(feature, {"PG-102": SimpleNamespace(words={"30 seconds": "1 second"}, reason="Why not.")})
-    return description_of(feature.walk_scenarios()[0])
+    scenario = feature.walk_scenarios()[0]
+    assert "(PG-102): 1 second instead of 30 seconds.** Why not." in description_of(scenario)
+
+    file = run("failed") / "a-result.json"
+    stored = json.loads(file.read_text())
+    stored["labels"] += [vars(label) for label in labels_of(scenario) if label.name.startswith(AGREED_LIMIT_PREFIX)]
+    file.write_text(json.dumps(stored))
+    page = first_page.render(read_run(file.parent, read_run_verdict(file.parent)))
+    assert "Agreed here: 1 second instead of 30 seconds." in page

@@ -116,12 +116,6 @@ def test_what_happened_meanwhile_is_shown_only_without_a_cause() -> None:
     assert "disk is full" not in page(result_with(replace(lost, causes=["nobody copies"])))
 
 
-def test_an_old_result_is_shown_without_the_entries_of_the_ledger() -> None:
-    seen = "no copy; writes-000016 was answered; db-0: 9 confirmed, 0 phantom"
-    rendered = words_of(page(replace(LOST, message=f"Lost.\nSeen:      {seen}\nMeanwhile: the disk is full")))
-    assert f"Lost. no copy {MEANWHILE} the disk is full" in rendered
-
-
 @pytest.mark.parametrize(
     ("subjects", "names"),
     [

@@ -4,7 +4,6 @@ import pytest
 
 from holdfast.base.explanation import Explanation, SlowSettings
 from holdfast.base.matchers.base import explain_mismatch, without_complaints
-from holdfast.base.plain_text import parse_message
 from holdfast.report.stored_explanation import from_json, to_json
 from holdfast.verdicts.recovery_budget import budget
 
@@ -22,8 +21,3 @@ def test_the_type_of_the_complaint_decides_and_is_stored(complaint: str, blames_
     for explanation in (from_matcher, Explanation("Too slow.", observations=[complaint])):
         assert from_json(to_json(explanation)).blames_settings is blames_settings
         assert not explanation.findings
-
-
-def test_an_old_result_is_recognised_by_its_words() -> None:
-    assert parse_message("Too slow.\nSeen:      the settings allow 63 s; down for 41 s").blames_settings
-    assert not parse_message("Too slow.\nSeen:      down for 41 s").blames_settings

@@ -7,13 +7,12 @@ import pytest
 from behave.parser import parse_feature
 
 from holdfast.base.errors import Broken, Unknown, explanation_of
-from holdfast.base.explanation import SEEN, WHY, CitedFinding, Detail, Explanation, RunStop
-from holdfast.base.plain_text import parse_message
+from holdfast.base.explanation import CAUSE, SEEN, WHY, CitedFinding, Detail, Explanation, RunStop, as_explanation
 from holdfast.report.console import redact_error
 from holdfast.report.first_page import render
 from holdfast.report.issues import _reasons, issues_with_status
 from holdfast.report.model import read_run
-from holdfast.report.outcome import FAILED, AllureOutcome
+from holdfast.report.outcome import FAILED, describe_error
 from holdfast.report.stored_explanation import (
     explanation_in,
     explanation_in_details,
@@ -79,12 +78,6 @@ def test_every_complaint_reaches_the_first_page_from_a_worker(tmp_path):
         assert "; ".join(complaints) in first_page
 
 
-@pytest.mark.parametrize("complaints", COMPLAINTS)
-def test_the_complaints_in_an_old_result_reach_the_first_page(complaints):
-    observed = "; ".join(complaints)
-    assert observed in words_of(page(replace(LOST, message=f"It is down.\nSeen:      {observed}")))
-
-
 @pytest.mark.parametrize(
     "observation", [FINDING, RecoveryBudget("takeover", (BudgetTerm("ttl", 90),), "ttl", 90).describe_excess(30)]
 )
@@ -94,11 +87,9 @@ def test_slow_settings_are_shown_before_a_diagnosed_cause(observation):
     assert [reason.label for reason in issue.reasons] == [SEEN, WHY]
 
 
-def test_a_stop_is_recognised_by_its_field_and_in_an_old_result_by_its_words():
+def test_a_stop_is_recognised_by_its_field_and_not_by_its_words():
     assert verdict(result_with(EVERY_FIELD)).stop_messages == ["Halted"]
-    old_message = "Not judged: The run was stopped, because x."
-    assert verdict(replace(LOST, message=old_message)).stop_messages == ["The run was stopped, because x"]
-    assert verdict(result_with(Explanation(old_message))).stop_messages == []
+    assert verdict(result_with(Explanation("Inconclusive: The run was stopped, because x."))).stop_messages == []
 
 
 def test_every_field_is_stored_and_unknown_ones_are_ignored():
@@ -130,16 +121,24 @@ def test_every_field_crosses_from_a_worker():
         Explanation("Denied.", findings=[CitedFinding(f"password={SECRET}", "a")]),
         Explanation("Denied.", details=[Detail("Password", SECRET)]),
         Explanation("Denied.", observations=["Cookie: a=1", f"b={SECRET}"]),
-        parse_message(f"Denied.\n-----BEGIN PRIVATE KEY-----\n{SECRET}\n-----END PRIVATE KEY-----"),
+        as_explanation(f"Denied.\n-----BEGIN PRIVATE KEY-----\n{SECRET}\n-----END PRIVATE KEY-----"),
+        Explanation(f"-----BEGIN PRIVATE KEY-----\n{SECRET}\n-----END PRIVATE KEY-----", causes=["no disk"]),
     ],
 )
 def test_no_field_keeps_a_secret(explanation, error_class):
     assert SECRET in repr(explanation)
     assert SECRET not in json.dumps(to_json(explanation))
     error = error_class(explanation)
+    assert SECRET not in str(describe_error(error))
     redact_error(error)
     assert SECRET not in f"{error} {explanation_of(error)}"
     assert explanation_of(error).stop is not None or explanation.stop is None
+
+
+def test_a_secret_that_only_its_label_gives_away_costs_no_cause_or_advice():
+    explanation = Explanation("Denied.", causes=["no role"], details=[Detail("Password", SECRET)], advice=FULL.advice)
+    stored = from_json(to_json(explanation))
+    assert (stored.texts(CAUSE), stored.advice) == (["no role"], FULL.advice)
 
 
 def test_a_message_that_a_hook_has_rewritten_replaces_the_fields():
@@ -147,12 +146,6 @@ def test_a_message_that_a_hook_has_rewritten_replaces_the_fields():
     assert explanation_in_details(details) == EVERY_FIELD
     details.message = "Withheld."
     assert explanation_in_details(details) == Explanation("Withheld.")
-
-
-def test_an_outcome_still_takes_a_message():
-    outcome = AllureOutcome(FAILED, message="Down.\nCause:     no disk")
-    assert outcome.explanation.causes == ("no disk",)
-    assert replace(outcome, message="Other.").message == "Other."
 
 
 @pytest.mark.parametrize(
@@ -173,7 +166,7 @@ def test_the_message_counts_if_the_stored_fields_do_not_fit(document):
     explanation = Explanation("Down.", causes=["no disk"])
     details = {"message": str(explanation), "explanation": document}
     stored = {"name": "A", "status": FAILED, "statusDetails": details, "steps": [{"statusDetails": details}]}
-    assert explanation_in(stored) == explanation
+    assert str(explanation_in(stored)) == str(explanation)
     assert parse_result(stored).explanations == {}
 
 

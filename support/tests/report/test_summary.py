@@ -52,12 +52,6 @@ def test_the_summary_does_not_repeat_the_inconclusive_label() -> None:
     assert "**? Inconclusive:** the setup failed." in summary(run_with(result)).splitlines()
 
 
-def test_an_old_result_has_the_same_summary() -> None:
-    old = replace(LOST, message="Lost.\nCause:     nobody copies\nRemedy:    name it", explanations={})
-    new = result_with(Explanation("Lost.", causes=["nobody copies"], remedies=["name it"]))
-    assert summary(run_with(old)) == summary(run_with(new))
-
-
 class Chat(BaseHTTPRequestHandler):
     """Keeps what it is told; one of its rooms is closed."""
 

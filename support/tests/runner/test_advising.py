@@ -159,7 +159,7 @@ def test_a_sidecars_hook_does_not_clear_the_server(tmp_path, home):
     sidecar, server = home.objects["deployments", SPACE, "notes"]["spec"]["template"]["spec"]["containers"]
     sidecar["lifecycle"], server["lifecycle"] = {"preStop": {"sleep": {"seconds": 5}}}, {}
     system = world_of(tmp_path, home, PROFILE).installation
-    assert "no preStop hook" in "".join(causes._early_exit_findings(system, "server"))
+    assert "no preStop hook" in "".join(map(str, causes._early_exit_findings(system, "server")))
     sidecar["lifecycle"], server["lifecycle"] = {}, sidecar["lifecycle"]
     assert not causes._early_exit_findings(system, "server")
 

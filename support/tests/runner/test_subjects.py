@@ -143,10 +143,10 @@ def test_a_custom_limit_changes_the_step_only_for_its_platform() -> None:
         'writes are confirmed within "60 seconds"',
         'not after "130 seconds"',
     ]
-    assert "60 seconds instead of 30 seconds" in made.description[-1]
-    assert "Our machines are slow." in made.description[-1]
+    assert made.agreed_limits[0].changes == "60 seconds instead of 30 seconds"
+    assert made.agreed_limits[0].reason == "Our machines are slow."
     assert usual.steps[1].name == 'writes are confirmed within "30 seconds"'
-    assert usual.description == []
+    assert not hasattr(usual, "agreed_limits")
 
 
 def test_limits_without_effect_are_reported_with_the_other_mistakes(tmp_path: Path) -> None:

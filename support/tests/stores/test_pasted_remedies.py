@@ -7,7 +7,6 @@ import re
 import pytest
 
 from holdfast.base.errors import AccessDenied, Broken
-from holdfast.base.plain_text import split_advice as split
 from holdfast.base.waiting import Deadline
 from holdfast.failover import health_checks
 from support.tests.stores.lab import ADDRESSES, PASSWORD
@@ -98,7 +97,7 @@ def test_the_fix_for_a_role_of_an_external_postgresql(rented):  # noqa: F811
     try:
         with pytest.raises(Broken) as failure:
             check()
-        (change,) = split(str(failure.value))[1].changes
+        (change,) = failure.value.explanation.advice.changes
         rented.members.execute(change.copy)
         check()
     finally:

@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 from functools import partial
 from statistics import median
 
-from holdfast.base.errors import Broken, Unknown
+from holdfast.base.errors import Broken, Unknown, explanation_of
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.progress import ProgressReporter
 from holdfast.base.waiting import SYSTEM_CLOCK, fixed_interval
@@ -172,7 +172,7 @@ def _sample_until(
             must_take_it=True,
         )
     except AssertionError as timeout:
-        raise Unknown(str(timeout)) from timeout
+        raise Unknown(explanation_of(timeout)) from timeout
 
 
 @dataclass(frozen=True, slots=True)

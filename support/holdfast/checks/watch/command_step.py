@@ -12,7 +12,7 @@ from pathlib import Path
 from types import FrameType
 
 from holdfast.base import interrupts
-from holdfast.base.errors import ExitCode, ExplainedError, Refusal, Skipped, Unknown, full_explanation_of
+from holdfast.base.errors import ExitCode, ExplainedError, Refusal, Skipped, Unknown
 from holdfast.base.explanation import Explanation
 from holdfast.base.paths import workspace_dir
 from holdfast.checks.watch.change import POLL_INTERVAL_S, ChangeResult, TeamChange, measure_change
@@ -123,7 +123,7 @@ def _reporting_if_not_run(command: TeamCommand, file: Path) -> Iterator[None]:
     except ExplainedError as error:
         already_says_not_run = isinstance(error, Refusal) and error.exit_code == ExitCode.COMMAND_NOT_RUN
         if command.record.outcome == "not run" and not already_says_not_run:
-            explanation = full_explanation_of(error)
+            explanation = error.explanation
             headline = f"{explanation.headline.removesuffix('.')}. {command.record}"
             error.explanation = replace(explanation, headline=headline)
         raise

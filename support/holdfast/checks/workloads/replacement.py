@@ -12,9 +12,9 @@ from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
 from holdfast.checks.budgets import budgets_selecting
 from holdfast.checks.web.reach.proof import has_website_traffic, pods_with_traffic
+from holdfast.facts.attach import attach_table
 from holdfast.faults.pods import PodsEvicted
 from holdfast.findings import rules
-from holdfast.report.attach import attach_table
 from holdfast.scenario.guards.pod_data.guard import data_at_risk
 from holdfast.scenario.incident import inject_workload_fault
 from holdfast.scenario.injection.injector import injector, warm_up

@@ -15,6 +15,7 @@ from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, fixed_interval
 from holdfast.checks.workloads.hung_pod import ready_endpoint_ips
 from holdfast.checks.workloads.replacement import start_counting_requests
 from holdfast.clients.answers import cause_of
+from holdfast.facts.attach import attach_table
 from holdfast.failover.store import KINDS
 from holdfast.faults import means
 from holdfast.faults.base import Injection, Marker
@@ -22,7 +23,6 @@ from holdfast.faults.releases import RolloutFault, is_rolled_out
 from holdfast.kube import Json
 from holdfast.kube.rollouts import rollout_downtime_cause, why_cannot_roll_out
 from holdfast.kube.workloads import desired_pod_count, objects_of
-from holdfast.report.attach import attach_table
 from holdfast.scenario.guards.safety import require_safe_fault
 from holdfast.scenario.injection.hits import Hit, Whom, application
 from holdfast.scenario.injection.injector import find_injector, injector, not_injected_clause

@@ -100,7 +100,7 @@ def init(
         try:
             yield from editors.set_up_editors()
         except Refusal as refusal:  # the workspace works without them
-            yield f"warning: {refusal.sentence} {refusal.remedy}"
+            yield f"warning: {refusal}"
     yield from messages
     if may_write_profile:
         yield from _missing_clients(files[PROFILE_FILE])
@@ -121,7 +121,7 @@ def _missing_clients(profile: str) -> Iterator[str]:
                 requirements.extend(KINDS[key].requires)
         distributions.require_distributions(requirements)
     except Refusal as refusal:
-        yield f"{refusal.sentence} {refusal.remedy}"
+        yield str(refusal)
 
 
 def _is_unchanged_template(profile: Path) -> bool:

@@ -21,6 +21,7 @@ from holdfast.clients.sql import SqlError
 from holdfast.clusters.base import ClusterProvider
 from holdfast.commands.profile_check.check import ProfileCheckResult
 from holdfast.discovery.namespace import Namespace
+from holdfast.facts.redaction import redact
 from holdfast.failover.base_store import find_any_store
 from holdfast.failover.led_store import LedStore
 from holdfast.findings import rules
@@ -37,7 +38,6 @@ from holdfast.profiles.actions import placeholders
 from holdfast.profiles.live import complete_from_cluster
 from holdfast.profiles.model import Account
 from holdfast.profiles.website import Web
-from holdfast.report.redaction import redact
 from holdfast.runner.cluster_setup import resolve_pod_source
 from holdfast.runner.installations import installation_for
 from holdfast.scenario.guards.safety import MEMBER_QUERY_TIMEOUT_S

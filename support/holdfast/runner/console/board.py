@@ -7,8 +7,7 @@ from dataclasses import dataclass, field, replace
 from time import monotonic
 from typing import Literal, NamedTuple
 
-from holdfast.base.explanation import CHANGE, Advice, Explanation, RunStop, Suggestion
-from holdfast.base.plain_text import as_explanation
+from holdfast.base.explanation import CHANGE, Advice, Explanation, RunStop, Suggestion, as_explanation
 from holdfast.base.terminal import format_elapsed
 from holdfast.report.advice import refer_back
 from holdfast.runner.console.events import Event

@@ -21,8 +21,7 @@ from typing import Any, ClassVar, TextIO, cast
 import allure_commons
 from behave.formatter.base import Formatter
 
-from holdfast.base.explanation import Explanation, RunStop, labelled
-from holdfast.base.plain_text import as_explanation
+from holdfast.base.explanation import Explanation, RunStop, as_explanation, labelled
 from holdfast.base.terminal import HEARTBEAT, current_activity, escape_for_terminal, write
 from holdfast.facts.redaction import redact
 from holdfast.report import formatter as report

@@ -13,6 +13,7 @@ from typing import cast
 
 from holdfast.base.english import the
 from holdfast.base.errors import Skipped, Unknown
+from holdfast.facts.caveats import attach_caveat
 from holdfast.faults.base import Fault
 from holdfast.faults.guards import MAX_FAULT_DURATION_S
 from holdfast.faults.node_agent.effects import (
@@ -31,7 +32,6 @@ from holdfast.kube import Json
 from holdfast.kube.workloads import claims_of, is_ready
 from holdfast.observer.install import NAMESPACE
 from holdfast.profiles.external import External
-from holdfast.report.caveats import attach_caveat
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import InstallationView, Pod, Workload, WorkloadReader, read_pod
 from holdfast.scenario.world import World

@@ -11,9 +11,9 @@ from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from math import inf
 
-from holdfast.base.errors import Broken, Refusal, Skipped, Unknown, full_explanation_of
+from holdfast.base.errors import Broken, Refusal, Skipped, Unknown
 from holdfast.base.expect import expect
-from holdfast.base.explanation import Detail, complaint_text
+from holdfast.base.explanation import Complaint, Detail
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
 from holdfast.clusters.base import NodeFaults
 from holdfast.facts.attach import attach_text
@@ -113,7 +113,7 @@ class Injector:
     full_duration_injections: list[Injection] = field(default_factory=list)
     stable_period_s: float = 0.0  # the seconds for which the system must stay healthy to count as recovered
     has_injected: bool = False  # whether any fault may have taken effect
-    last_problems: Sequence[str] = field(default=(), init=False)  # from the latest check for recovery
+    last_problems: Sequence[Complaint] = field(default=(), init=False)  # from the latest check for recovery
     injected: list[InjectedFault] = field(default_factory=list)
     comeback: RecoveryTracker = field(init=False)
 
@@ -236,7 +236,7 @@ class Injector:
         """
 
         def read_health(deadline: Deadline) -> SystemHealth:
-            pod_problems: list[str] = []
+            pod_problems: list[Complaint] = []
             for state in self.system.parts.states():
                 pod_problems.extend(state.complaints())
             if pod_problems:
@@ -251,7 +251,7 @@ class Injector:
             self.require_full_recovery(max(FULL_RECOVERY_S, self.comeback.missed_limit_s))
         except Broken:
             if self.last_problems:
-                problems = "; ".join(complaint_text(problem) for problem in self.last_problems)
+                problems = "; ".join(str(problem) for problem in self.last_problems)
                 attach_caveat(
                     f"The system in {self.system.namespace} had NOT recovered when its scenario ended: "
                     f"{problems}. Check it now, because it may need manual repair."
@@ -324,7 +324,7 @@ def _mention_traces(error: Refusal | Skipped, fault: Fault) -> None:
     if not isinstance(fault, LeavesTraces):
         return
     for trace in fault.traces():
-        explanation = full_explanation_of(error)
+        explanation = error.explanation
         error.explanation = replace(explanation, notes=[*explanation.notes, Detail("Note", trace)])
 
 

@@ -6,11 +6,11 @@ from collections.abc import Collection
 from math import inf
 
 from holdfast.base.errors import Skipped
+from holdfast.facts.caveats import attach_caveat
 from holdfast.faults.base import Fault
 from holdfast.faults.node_agent.effects import addresses_of, probed_ports
 from holdfast.faults.nodes import NodeFailure, NodeFault
 from holdfast.kube import Json
-from holdfast.report.caveats import attach_caveat
 from holdfast.scenario.injection import disturbances
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import Pod

@@ -36,7 +36,7 @@ def is_cited(finding: Finding, explanation: Explanation) -> bool:
     """Return whether a failure's message mentions this finding, or an equal one from an earlier check."""
     if any(cited.code == finding.code and cited.text == finding.text for cited in explanation.findings):
         return True
-    # A plugin may format a finding into a plain message. Parsing that gives fields, but only the finding's text.
+    # A check may have put the finding's text into a sentence of its own.
     texts = [explanation.headline, *(entry.text for entry in explanation.entries())]
     return any(finding.text in text for text in texts)
 

@@ -89,7 +89,7 @@ class Mechanisms:
         for place, rejection in rejections.items():
             where = "a node or zone" if has_no_target else place
             if isinstance(rejection, Refusal):
-                self.caveats[f"A fault of {where} would be refused. {rejection.sentence} {rejection.remedy}"] = None
+                self.caveats[f"A fault of {where} would be refused. {rejection}"] = None
             elif has_no_target:
                 self.denied.setdefault(hit, str(rejection))
             else:

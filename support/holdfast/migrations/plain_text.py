@@ -1,8 +1,6 @@
-"""Reads a failure's message back into fields. No other module parses one.
+"""Reads the failure messages that earlier releases stored without fields. No other module parses a message.
 
-Only two kinds of failure arrive as text: the plain strings that plugins and libraries raise, and the results that
-earlier releases have stored. The labels and phrases here are therefore those of these releases, and stay as they are
-when holdfast's own messages are reworded.
+The labels and phrases here are those of these releases, and stay as they are when today's messages are reworded.
 """
 
 from __future__ import annotations
@@ -13,10 +11,9 @@ from typing import Any
 
 from holdfast.base import explanation as labels
 from holdfast.base.explanation import Advice, Detail, Explanation, RunStop, Suggestion
-from holdfast.base.shortening import is_cut, shorten_observations, shorten_timeline, split_clauses
-from holdfast.base.timeline import TimelineEntry, render_timeline
+from holdfast.base.shortening import split_clauses
+from holdfast.base.timeline import TimelineEntry
 
-SEEN, TIMELINE = "Seen:      ", "Timeline:  "
 CHANGE, PROVE, LOOK_AT = "Change:    ", "Prove:     ", "Look at:   "
 INDENT = " " * len(CHANGE)
 
@@ -37,13 +34,13 @@ _FINDING_CODE = re.compile(r"(?:^|(?<=\] ))\[([a-z0-9-]+)\]")
 _TIMELINE_SEPARATOR = re.compile(r"(?<!\| …) \| (?=(?:… \| )?\d+\.\d s )")
 _TIMELINE_ENTRY = re.compile(r"(?P<gap>… \| )?(?P<at>\d+\.\d) s (?P<text>.*)")
 _LEDGER_ENTRY = re.compile(r"\b\d+ phantom(?![\w-])|\w-0\d{5}\b")  # its counts, or the zero-padded id of a write
-_AROUND_REMEDY = re.compile(r"^\[[a-z-]+\] | To prove it: `[^`]*`\.$")
+_AROUND_REMEDY = re.compile(r"^\[[a-z-]+\] | To prove it: `[^`]*`\.$")  # the finding's code, and the proof
 _STOPPED = re.compile(r"(?:Inconclusive|Not judged): (The run was stopped, because.*)")
 
 
 def parse_message(message: str) -> Explanation:
     """Return the fields of a message. No line is lost: one that fits no field becomes a detail."""
-    text, advice = split_advice(message)
+    text, advice = _split_advice(message)
     headline, *lines = text.split("\n")
     fields: dict[str, Any] = {}
     entries = [_parse_line(line) for line in lines]
@@ -57,14 +54,21 @@ def parse_message(message: str) -> Explanation:
     meanwhile = [entry.text for entry in entries if entry.label == labels.MEANWHILE]
     entries = [entry for entry in entries if entry.label != labels.MEANWHILE]
 
+    ledger_entries = []
     if any(entry.label == labels.SEEN for entry in entries):
         fields["context"] = _take_until(entries, labels.SEEN)
-        fields["observations"] = split_clauses(entries.pop(0).text)
+        for clause in split_clauses(entries.pop(0).text):
+            if _LEDGER_ENTRY.search(clause):  # summaries show observations, and these would crowd out the others
+                ledger_entries.append(clause)
+            else:
+                fields.setdefault("observations", []).append(clause)
     details = _take_until(entries, labels.REMEDY)
     if details and details[-1].label == labels.TIMELINE and (timeline := _parse_timeline(details[-1].text)):
         fields["timeline"] = timeline
         details.pop()
-    remedies = _take_leading(entries, labels.REMEDY)
+    if ledger_entries:
+        details.append(Detail("Ledger", "; ".join(ledger_entries)))
+    remedies = [_AROUND_REMEDY.sub("", remedy) for remedy in _take_leading(entries, labels.REMEDY)]
     fields["notes"] = [*entries, *fields.get("notes", ())]
     return Explanation(
         headline,
@@ -80,7 +84,7 @@ def parse_message(message: str) -> Explanation:
     )
 
 
-def split_advice(message: str) -> tuple[str, Advice]:
+def _split_advice(message: str) -> tuple[str, Advice]:
     """Return the message without its advice, and the advice."""
     changes = []
     places = []
@@ -88,7 +92,7 @@ def split_advice(message: str) -> tuple[str, Advice]:
     for label, text, lines_below in _ADVICE_BLOCK.findall(message):
         to_copy = lines_below.replace(f"\n{INDENT}", "\n").removeprefix("\n")
         if label == CHANGE:
-            changes.append(Suggestion(text, to_copy, finding_codes(text)))
+            changes.append(Suggestion(text, to_copy, _FINDING_CODE.findall(text)))
         elif label == LOOK_AT:
             places.append(Suggestion(text, to_copy))
         else:
@@ -96,50 +100,9 @@ def split_advice(message: str) -> tuple[str, Advice]:
     return _ADVICE_BLOCK.sub("", message), Advice(tuple(changes), prove, tuple(places))
 
 
-def shorten_message(message: str) -> tuple[str, bool]:
-    """Return a plain message with its observations and timeline shortened, and whether anything was cut.
-
-    Every other line stays as it is, and where it is.
-    """
-    headline, *lines = message.split("\n")
-    observed = [line.removeprefix(SEEN) for line in lines if line.startswith(SEEN)]
-    short_lines = [headline]
-    for line in lines:
-        if line.startswith(SEEN):
-            if observations := shorten_observations([line.removeprefix(SEEN)], headline):
-                short_lines.append(SEEN + "; ".join(observations))
-        elif line.startswith(TIMELINE) and (timeline := _parse_timeline(line.removeprefix(TIMELINE))):
-            if timeline := shorten_timeline(timeline, observed[:1]):
-                short_lines.append(TIMELINE + render_timeline(timeline))
-        else:
-            short_lines.append(line)
-    short = "\n".join(short_lines)
-    return short, is_cut(short, message)
-
-
-def as_explanation(message: str | Explanation) -> Explanation:
-    """Return the message as an Explanation, parsing it if a plugin has passed a plain string."""
-    return message if isinstance(message, Explanation) else parse_message(message)
-
-
-def finding_codes(change: str) -> list[str]:
-    """Return the finding codes at the start of a suggested change, such as "one-replica" for "[one-replica] ..."."""
-    return _FINDING_CODE.findall(change)
-
-
-def without_ledger_entries(observations: Iterable[str]) -> list[str]:
-    """Drop the ledger's counts and ids, which earlier releases listed among their observations."""
-    return [observation for observation in observations if not _LEDGER_ENTRY.search(observation)]
-
-
-def bare_remedy(remedy: str) -> str:
-    """Return a remedy without the finding's code and the proof that earlier releases put around it."""
-    return _AROUND_REMEDY.sub("", remedy)
-
-
 def _blames_settings(headline: str, observations: Iterable[str]) -> bool:
     """Return whether the first observation that a summary shows says that the settings alone exceed the limit."""
-    for observation in without_ledger_entries(observations):
+    for observation in observations:
         if observation not in headline:
             return observation.startswith("the settings allow ")
     return False
