@@ -9,7 +9,6 @@
 #   harm      none | disruptive (runs alone, and is reverted) | destructive (data is lost if the promise is broken)
 #   judged_by if a scenario tests several promises: phrases from the Then steps that check this one; the lowest id wins.
 #             Former wordings stay, for copies of earlier features and for profiles whose `limits` quote them
-#   formerly  name before scenarios were merged -> released name (see former_names.yaml); --name selects this promise by it
 
 requirements:
 
@@ -56,11 +55,6 @@ requirements:
     Writes succeed again within 30 s. The report also shows the recovery time that your failover settings allow.
   harm: disruptive
   judged_by: [accepts writes again, accepts new data again]
-  formerly:
-    Data can be saved again soon after the leading database crashes:
-      Saving goes on and nothing is lost when the leading database crashes
-    Data can be saved again soon after the leading database is killed without warning:
-      Saving goes on and nothing is lost when the leading database is killed without warning
 - id: PG-103
   capability: Failover
   title: When the database primary stops responding, a replica takes over.
@@ -71,9 +65,6 @@ requirements:
   harm: disruptive
   judged_by: [accepts writes again, is elected, is healthy again,
               accepts new data again, another database leads, is complete again]
-  formerly:
-    Another database takes over when the leader hangs:
-      Another database takes over when the leader hangs, and only one leads
 - id: PG-104
   capability: Failover
   title: Every confirmed write is stored exactly once on every database server, even after the old primary has rejoined.
@@ -87,13 +78,6 @@ requirements:
     it.
   harm: disruptive
   judged_by: [is healthy again, is still there, is complete again]
-  formerly:
-    Nothing confirmed is lost when the leading database is killed:
-      Saving goes on and nothing is lost when the leading database is killed without warning
-    Nothing confirmed is lost when the leader crashes and then every database is restarted:
-      Saving goes on and nothing is lost when the leading database crashes and later all databases restart
-    Only one database leads when a leader that hung goes on:
-      Another database takes over when the leader hangs, and only one leads
 - id: PG-105
   capability: Failover
   title: The database never has two primaries that accept writes at the same time.
@@ -103,9 +87,6 @@ requirements:
   limit_in_words: Two servers never confirm writes at the same time.
   harm: disruptive
   judged_by: [never more than one]
-  formerly:
-    Only one database leads when a leader that hung goes on:
-      Another database takes over when the leader hangs, and only one leads
 - id: PG-106
   capability: Failover
   title: A planned switchover to a new primary interrupts writes for at most five seconds.

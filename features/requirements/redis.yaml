@@ -36,11 +36,6 @@ requirements:
     Writes succeed again within 30 s. The report also shows the recovery time that your failover settings allow.
   harm: disruptive
   judged_by: [accepts writes again, accepts new data again]
-  formerly:
-    The cache accepts new data again soon after its leader crashes:
-      The cache accepts new data again and nothing is lost when its leader crashes
-    The cache accepts new data again soon after its leader is killed without warning:
-      The cache accepts new data again and nothing is lost when its leader is killed without warning
 - id: RD-103
   capability: Failover
   title: When the cache primary stops responding, a replica takes over, and the old primary later rejoins as a replica.
@@ -51,9 +46,6 @@ requirements:
   harm: disruptive
   judged_by: [accepts writes again, is elected, is healthy again,
               accepts new data again, another cache server leads, is complete again]
-  formerly:
-    Another cache server takes over when the leader hangs:
-      Another cache server takes over when the leader hangs, and nothing is lost
 - id: RD-104
   capability: Failover
   title: Every write that a replica has confirmed is still in the cache, even after the old primary has rejoined.
@@ -65,13 +57,6 @@ requirements:
   limit_in_words: No replicated write is lost. At least 200 writes are replicated before the fault, and 200 after it.
   harm: disruptive
   judged_by: [is healthy again, is still there, is complete again]
-  formerly:
-    Nothing confirmed is lost when the leading cache server crashes:
-      The cache accepts new data again and nothing is lost when its leader crashes
-    Nothing confirmed is lost when the leading cache server is killed without warning:
-      The cache accepts new data again and nothing is lost when its leader is killed without warning
-    Nothing confirmed is lost when the leading cache server stops answering for 60 seconds:
-      Another cache server takes over when the leader hangs, and nothing is lost
 - id: RD-105
   capability: Failover
   title: A cached value survives a restart of the server that holds it.

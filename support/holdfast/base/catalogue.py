@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import difflib
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from functools import cache
 from pathlib import Path
 from typing import Any
@@ -35,7 +35,6 @@ class Promise:
     tests: str = ""  # holdfast's own tests that cover it, if no feature does
     # If one scenario tests several promises: phrases from the Then steps that check this one.
     judged_by: Sequence[str] = ()
-    formerly: Mapping[str, str] = field(default_factory=dict, hash=False)  # name of an earlier scenario -> today's
     untested: str = ""  # what `tests` do not cover
     limit_in_words: str = ""  # for the manual; the words of `limit` never change, because results.json exports it
 
@@ -62,9 +61,9 @@ def promises(folder: Path | None = None) -> Mapping[str, Promise]:
     for system, body in _load_catalogues(folder):
         for entry in body["requirements"]:
             texts = {key: entry[key] for key in _PROMISE_TEXT_KEYS if key in entry}
-            judged_by, formerly = tuple(entry.get("judged_by", ())), entry.get("formerly", {})
+            judged_by = tuple(entry.get("judged_by", ()))
             texts["untested"] = str(entry.get("untested", ""))
-            by_id[entry["id"]] = Promise(**texts, system=system, judged_by=judged_by, formerly=formerly)
+            by_id[entry["id"]] = Promise(**texts, system=system, judged_by=judged_by)
     return by_id
 
 
@@ -192,7 +191,7 @@ def _validate_catalogue(body: Any, file: str, file_by_id: dict[str, str]) -> Ite
 
 def _validate_promise(entry: Mapping[str, Any]) -> Iterator[str]:
     """Yield a message for each error in one promise. Unknown keys are allowed, unless they look like typos."""
-    known_keys = (*_PROMISE_TEXT_KEYS, "evidence", "refusal", "judged_by", "formerly")
+    known_keys = (*_PROMISE_TEXT_KEYS, "evidence", "refusal", "judged_by")
     for key in entry:
         if key in known_keys:
             continue
@@ -203,23 +202,13 @@ def _validate_promise(entry: Mapping[str, Any]) -> Iterator[str]:
     for key in _PROMISE_TEXT_KEYS:
         if not isinstance(entry.get(key, ""), str):
             yield f"needs text as its {key}: put it in quotes"
-    collections = (("judged_by", list, "[is still there]"), ("formerly", dict, "{old name: new name}"))
-    for key, expected_type, example in collections:
-        value = entry.get(key, expected_type())
-        if not isinstance(value, expected_type) or not _has_only_strings(value):
-            yield f"needs strings as its {key}, such as {example}"
+    judged_by = entry.get("judged_by", [])
+    if not isinstance(judged_by, list) or not all(isinstance(phrase, str) and phrase for phrase in judged_by):
+        yield "needs strings as its judged_by, such as [is still there]"
     if len(str(entry.get("id")).split()) > 1:
         yield "has a space in its id, so the id cannot be used as a tag"
     if entry.get("harm", "none") not in _HARM_LEVELS:
         yield f"has the harm {entry['harm']!r}; use one of: {', '.join(_HARM_LEVELS)}"
-
-
-def _has_only_strings(collection: Any) -> bool:
-    """Return whether all items of a list, or all keys and values of a dict, are non-empty strings."""
-    items = list(collection)
-    if isinstance(collection, dict):
-        items.extend(collection.values())
-    return all(isinstance(item, str) and item for item in items)
 
 
 def _validate_document(groups: Any) -> Iterator[str]:

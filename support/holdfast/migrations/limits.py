@@ -25,7 +25,7 @@ def convert_limit(promise: str, limit: dict[str, Any]) -> dict[str, Any]:
     """
     if isinstance(limit.get("words"), dict):
         return limit | {"words": convert_limit(promise, limit["words"])}
-    converted = {}
+    converted: dict[str, Any] = {}
     for quoted, replacement in limit.items():
         converted |= dict(_convert_quotation(promise, quoted, replacement)) or {quoted: replacement}
     return converted

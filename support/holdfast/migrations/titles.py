@@ -15,7 +15,7 @@ def renamed_scenarios() -> Iterator[tuple[str, str, str]]:
     for folder, tables in _tables().items():
         for title, former_title in tables["scenarios"].items():
             yield folder, former_title, title
-        for former_title, title in tables.get("reworded_again", {}).items():
+        for former_title, title in (tables.get("reworded_again", {}) | tables.get("merged", {})).items():
             yield folder, former_title, title
 
 

@@ -1,5 +1,6 @@
 # By feature folder. `features`, `scenarios` and `faults` map a title or a When step to its first released wording.
 # `reworded_again` maps a scenario's title in c32943d3 to the title that it got afterwards.
+# `merged` maps a title of 15a9604 to that of the scenario which has taken over its checks.
 postgres:
   features:
     Restoring a database from its backup: A backup that brings the database back
@@ -48,6 +49,13 @@ postgres:
     every database server is killed without warning: every database is killed without warning
   reworded_again:
     Writes resume and nothing is lost when the primary database crashes and later all its servers restart: Nothing is lost when the primary database crashes and later all its servers restart
+  merged:
+    Data can be saved again soon after the leading database crashes: Writes resume and nothing is lost when the primary database crashes
+    Data can be saved again soon after the leading database is killed without warning: Writes resume and nothing is lost when the primary database is killed without warning
+    Another database takes over when the leader hangs: A replica takes over when the primary database hangs, and there are never two primaries
+    Nothing confirmed is lost when the leading database is killed: Writes resume and nothing is lost when the primary database is killed without warning
+    Nothing confirmed is lost when the leader crashes and then every database is restarted: Nothing is lost when the primary database crashes and later all its servers restart
+    Only one database leads when a leader that hung goes on: A replica takes over when the primary database hangs, and there are never two primaries
 database:
   features:
     Any database is ready for the loss of its primary: Any database is ready for the loss of its leader
@@ -128,6 +136,13 @@ redis:
     No confirmed data would be lost in a crash of the cache: The cache would not come back empty after a crash
     The cache is back soon, with all its data, after it crashes: The cache is back soon, with the data on its disk, after it crashes
     The cache is back soon, with all its data, after it is killed without warning: The cache is back soon, with the data on its disk, after it is killed without warning
+  merged:
+    The cache accepts new data again soon after its leader crashes: The cache accepts writes again and keeps its replicated data when its primary crashes
+    The cache accepts new data again soon after its leader is killed without warning: The cache accepts writes again and keeps its replicated data when its primary is killed without warning
+    Another cache server takes over when the leader hangs: Another cache server takes over when the primary hangs, and keeps the replicated data
+    Nothing confirmed is lost when the leading cache server crashes: The cache accepts writes again and keeps its replicated data when its primary crashes
+    Nothing confirmed is lost when the leading cache server is killed without warning: The cache accepts writes again and keeps its replicated data when its primary is killed without warning
+    Nothing confirmed is lost when the leading cache server stops answering for 60 seconds: Another cache server takes over when the primary hangs, and keeps the replicated data
 queue:
   features:
     A queue whose primary server is cut off or has to move: A queue whose leading server is cut off or has to move
@@ -427,6 +442,9 @@ svetu:
     every pod of the monolith database is stopped for up to 60 seconds: every instance of the monolith database is stopped for up to 60 seconds
     customers are using both the monolith and the listings service for 90 seconds: customers are using both sides of the marketplace for 90 seconds
     customers are using both the monolith and the listings service for 10 minutes: customers are using both sides of the marketplace for 10 minutes
+  merged:
+    The marketplace is back soon after every instance of the monolith stops answering for 120 seconds: The marketplace is back soon after every pod of the monolith hangs for up to 120 seconds
+    No reader notices that every instance of the listings service stops answering for 120 seconds: No reader notices that every pod of the listings service hangs for up to 120 seconds
 persys-cloud:
   features: {}
   scenarios:

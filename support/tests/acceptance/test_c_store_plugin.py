@@ -4,8 +4,6 @@ import pytest
 
 from holdfast.profiles.files import file_of
 from support.tests.acceptance.conftest import BEHAVE, HOLDFAST
-from support.tests.installed import install
-from support.tests.releases.frozen import install_plugin
 
 pytestmark = [pytest.mark.acceptance, pytest.mark.usefixtures("_delivered")]
 ETCD = {"HOLDFAST_PROFILE": "etcd"}
@@ -24,15 +22,6 @@ def _delivered(run):
 @pytest.mark.every_time
 def test_it_fails_over(run):
     ran = run(BEHAVE, "--name", "the primary database crashes", env=ETCD)
-    assert ran.code == 0, ran.trouble
-    assert "1 scenario passed, 0 failed" in ran.text
-
-
-def test_the_plugin_of_16cc32e4_fails_over_with_todays_wheel(run, tmp_path):
-    holdfast, plugin = install(tmp_path) / "holdfast", install_plugin(tmp_path)
-    way = f"cd {tmp_path} && {holdfast} test --name 'the primary database crashes'"
-    variables = {"HOLDFAST_PLATFORM": "embedded", "PYTHONPATH": str(plugin), "PYTHONDONTWRITEBYTECODE": None}
-    ran = run("bash", "-c", way, env=ETCD | variables)
     assert ran.code == 0, ran.trouble
     assert "1 scenario passed, 0 failed" in ran.text
 

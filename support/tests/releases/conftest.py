@@ -10,7 +10,7 @@ import pytest
 from holdfast.base.paths import cache_dir
 from support.tests.installed import shared
 from support.tests.marks import marks_tests
-from support.tests.releases.frozen import install_plugin, unpack
+from support.tests.releases.frozen import unpack
 
 
 @pytest.fixture(scope="session")
@@ -20,22 +20,9 @@ def wheel(tmp_path_factory: pytest.TempPathFactory) -> Path:
     return shared(tmp_path_factory)
 
 
-@pytest.fixture(scope="session", params=["16cc32e4", "92e8eda2"])
-def plugin_release(request: pytest.FixtureRequest) -> str:
-    """The name of each release that has a plugin API."""
-    return request.param
-
-
-@pytest.fixture(scope="session")
-@marks_tests("wheel")
-def old_plugin(plugin_release: str, tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """For PYTHONPATH: the etcd plugin, as it was released."""
-    return install_plugin(tmp_path_factory.mktemp("plugin"), plugin_release)
-
-
 @pytest.fixture(scope="session", params=["15a9604", "16cc32e4", "92e8eda2"])
 def old(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """The files of each release whose programs keep working. Tests must not change them."""
+    """The features and profiles of 15a9604, 16cc32e4 and 92e8eda2. Tests must not change them."""
     return unpack(request.param, tmp_path_factory.mktemp("release") / request.param)
 
 

@@ -1,4 +1,4 @@
-"""Run by freeze.sh with the code of an earlier release, in its checkout: stores what that release wrote and knew."""
+"""Run by freeze.sh in the checkout of a release: stores what that release writes and knows."""
 
 import argparse
 import dataclasses
@@ -6,37 +6,34 @@ import json
 import os
 import subprocess
 import sys
-from importlib import import_module
 from pathlib import Path
 
-from support import cli, profiles
-from support.evidence import report
-from support.faults import intents
-from support.running import tags
+from holdfast import cli, profiles
+from holdfast.base.catalogue import promise_ids_by_tag, promises
+from holdfast.faults import intents
+from holdfast.report import changes, report
+from holdfast.runner import tags
+from holdfast.runner.conclusion import finalize_run
 
 run = Path("reports/runs/20260101T000000Z-old").absolute()
-formatter = ["-f", "support.evidence.formatter:HoldfastFormatter", "-o", "unused"]
+formatter = ["-f", "holdfast.report.formatter:HoldfastFormatter", "-o", "unused"]
 variables = os.environ | {"HOLDFAST_RUN_DIR": str(run)}
 subprocess.run([sys.executable, "-m", "behave", *formatter], cwd="support/tests/mixture", env=variables, check=False)
 for file in run.glob("results/*"):  # tracebacks name where the packages are installed
     file.write_bytes(file.read_bytes().replace(sys.prefix.encode(), b".venv"))
 report.build(run / "results", Path("unused.html"), run_name="old")  # which writes the history
-if Path("support/holdfast/report/changes.py").exists():  # from 16cc32e4 on
-    import_module("holdfast.report.changes").compare_and_keep(run / "results")
-if Path("support/holdfast/report/exports").exists():  # from 92e8eda2 on
-    import_module("holdfast.runner.conclusion").conclude(run)  # writes results.json and metrics.prom
-    subprocess.run([sys.executable, Path(__file__).with_name("selections.py")], check=True)
+changes.compare_and_store(run / "results")
+finalize_run(run)  # writes results.json and metrics.prom
 
 remedies = [
     intents.InContainer("shop", "db-0", "uid-1", "postgres", ["kill", "-CONT", "1"]),
     intents.ByPlatform("power_on", "node-2"),
     intents.ByPatch("shop", "deployments", "web", "uid-2", [{"op": "replace", "path": "/spec/replicas", "value": 3}]),
     intents.ByItself("it is replaced"),
+    intents.ByDeletion("shop", "app=web"),
+    intents.ByJob("holdfast", "fault-1"),
+    intents.ByRemoval("copies", [("batch/v1/jobs", "restore-1")], derived=True),
 ]
-if hasattr(intents, "ByJob"):  # from 16cc32e4 on
-    remedies += [intents.ByDeletion("shop", "app=web"), intents.ByJob("holdfast", "fault-1")]
-if hasattr(intents, "ByRemoval"):  # from 92e8eda2 on
-    remedies.append(intents.ByRemoval("copies", [("batch/v1/jobs", "restore-1")], derived=True))
 fault = intents.Intent("fault-1", "old", "freeze", "pod db-0", "running", 45, remedies)
 
 commands = next(action for action in cli._parser()._actions if isinstance(action, argparse._SubParsersAction)).choices
@@ -54,16 +51,13 @@ for command, parser in commands.items():
     options = [[name, *value] for action, value in words.items() for name in action.option_strings]
     lines += [[command, *needed, *option] for option in ([], *options)]
 
-files = [*Path("support").glob("**/profiles/*.yaml"), *Path("support/reference/setups").glob("*/profile.yaml")]
-if (examples := Path("support/holdfast_examples")).exists():  # from 16cc32e4 on
-    files = [
-        file for place in ("*/profile", "setups/*/profile", "*/profiles/*") for file in examples.glob(f"{place}.yaml")
-    ]
+examples = Path("support/holdfast_examples")
+files = [file for place in ("*/profile", "setups/*/profile", "*/profiles/*") for file in examples.glob(f"{place}.yaml")]
 known = {
     "fault": {"record": fault.body(), "meaning": dataclasses.asdict(fault)},
     "commands": lines,
-    "tags": [tag.name.replace("NNN", "1") for tag in tags.REGISTRY] + list(tags.promises()),
-    "selections": list(getattr(tags, "selections", dict)()),
+    "tags": [tag.name.replace("NNN", "1") for tag in tags.REGISTRY] + list(promises()),
+    "selections": list(promise_ids_by_tag()),
     "profiles": {str(file): profiles.load_profile(str(file)).model_dump(mode="json") for file in files},
 }
 Path("known.json").write_text(json.dumps(known, indent=1))

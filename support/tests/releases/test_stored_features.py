@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import shutil
 from pathlib import Path
 
 import pytest
@@ -26,7 +25,6 @@ def steps_in(folder: Path) -> list:
 @pytest.mark.parametrize("name", ["15a9604", "16cc32e4", "92e8eda2", "c32943d3"])
 def test_every_step_of_a_release_is_defined_after_the_upgrade(name: str, tmp_path: Path) -> None:
     features = unpack(name, tmp_path / "checkout") / "features"
-    shutil.rmtree(features.with_name("steps"), ignore_errors=True)  # they would count as the team's own
     count, said = len(steps_in(features)), []
     assert upgrade([features], said.append, dry_run=False) == ExitCode.OK, said
     upgraded = steps_in(features)

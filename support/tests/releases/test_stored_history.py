@@ -1,4 +1,4 @@
-"""Rewording a shipped feature changes neither its history nor what an earlier command line or profile means."""
+"""Rewording a shipped feature changes neither its history, nor its metric labels, nor its limits."""
 
 import json
 import re
@@ -18,12 +18,10 @@ from holdfast.runner.reading import allure_plan
 from support.tests.releases.frozen import CHECKOUT, unpack
 from support.tests.releases.selections import Selector
 
-FAILOVER = CHECKOUT / "features/postgres/failover.feature"
 # 16cc32e4 merged or renamed these many scenarios of 15a9604, and began their history anew.
 WITHOUT_HISTORY = {"15a9604": 18}
 # It has left its line, and the promise PG-102 with its limit, to a new scenario that ends before the restart.
 SPLIT = "Nothing is lost when the primary database crashes and later all its servers restart"
-SPLIT_OFF = "Writes resume and nothing is lost when the primary database crashes"
 
 
 @cache
