@@ -36,12 +36,6 @@ class UnreadableFeature(Exception):
         self.why = why
 
 
-class DescriptionLine(str):
-    """A line of a feature's or scenario's description, with its line number."""
-
-    line: int
-
-
 class _Parser(Parser):  # type: ignore[misc]
     """behave's parser, changed to accept any whitespace after a keyword, and to reject input that it would drop."""
 
@@ -55,8 +49,7 @@ class _Parser(Parser):  # type: ignore[misc]
         previous_length = len(element.description) if element else 0
         super().action(line)
         if element and len(element.description) > previous_length:
-            element.description[-1] = numbered_line = DescriptionLine(element.description[-1])
-            numbered_line.line = self.line
+            element.description_line_numbers = [*getattr(element, "description_line_numbers", ()), self.line]
 
     def parse(self, text: str, filename: str) -> Any:
         """Parse a feature, and add its tags from own_needs.yaml. An unclosed doc string raises UnreadableFeature."""

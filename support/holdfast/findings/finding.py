@@ -60,7 +60,7 @@ class Rule:
 
     def __post_init__(self) -> None:
         object.__setattr__(self, "promises", _as_tuple(self.promises))
-        if not isinstance(self.explains, str | None):  # a released plugin may read its string back
+        if self.explains is not None:
             object.__setattr__(self, "explains", _as_tuple(self.explains))
 
     def found(self, seen: Complaint, promises: PromiseIds | None = None, *, passing: bool = False) -> Finding:
@@ -97,7 +97,7 @@ class Finding(CitedFinding):
     @property
     def explains(self) -> PromiseIds:
         """The ids of the promises that this finding can explain. If one is broken, the report suggests this fix."""
-        return self.promises if self.rule.explains is None else _as_tuple(self.rule.explains)
+        return self.promises if self.rule.explains is None else self.rule.explains
 
     @property
     def line(self) -> str:
@@ -152,7 +152,7 @@ def stopped_by(findings: Iterable[Finding], *, data_loss: bool = False) -> list[
 
 
 def _as_tuple(promises: PromiseIds) -> tuple[str, ...]:
-    """Return promise ids as a tuple. Older plugins pass one string, such as "DB-102, DB-103", which is split."""
+    """Return promise ids as a tuple. They may be given as one string, such as "DB-102" or "DB-102, DB-103"."""
     if isinstance(promises, str):
         return tuple(promise for promise in promises.split(", ") if promise)
     return tuple(promises)

@@ -97,8 +97,9 @@ def _description_lines(feature: Any) -> Iterator[tuple[Any, int, str]]:
         *filter(None, (container.background for container in containers)),
         *_scenarios_and_outlines(feature),
     ):
-        for text in element.description:
-            yield element, getattr(text, "line", element.line), " ".join(text.split())
+        line_numbers = getattr(element, "description_line_numbers", [element.line] * len(element.description))
+        for line, text in zip(line_numbers, element.description, strict=True):
+            yield element, line, " ".join(text.split())
 
 
 def _keywords(feature: Any, kinds: Iterable[str]) -> list[str]:
