@@ -7,7 +7,6 @@ from dataclasses import dataclass, field
 from typing import Any, Protocol
 
 Row = Mapping[str, Any]
-HOST_TIMEOUT_S = 2.0  # to connect to one host of a host list: the shortest connect_timeout that every libpq honours
 
 
 class SqlError(Exception):
@@ -31,20 +30,6 @@ class SqlAccount:
 
     def __repr__(self) -> str:
         return f"Account({self.user}@{self.database})"  # never the password
-
-
-def host_list_timeout(host: str) -> float:
-    """Return the seconds that it takes at most to try every host of a comma-separated list; 0 for a single host."""
-    hosts = host.split(",")
-    return HOST_TIMEOUT_S * len(hosts) if len(hosts) > 1 else 0.0
-
-
-def split_host_port(host: str, port: int) -> tuple[str, int]:
-    """Split `host[:port]`, with `port` as the default. A Service may use a different port than its pods."""
-    if host.count(":") != 1:  # several colons mean an IPv6 address
-        return host, int(port)
-    name, _, explicit_port = host.partition(":")
-    return name, int(explicit_port or port)
 
 
 @dataclass(frozen=True, slots=True)
@@ -80,8 +65,25 @@ class SqlObserver(Protocol):
 class SqlClient:
     """Runs SQL from inside the cluster as one account. Each query opens a new connection, so none hides an outage."""
 
+    # To connect to one host of a host list: the shortest connect_timeout that every libpq honours.
+    HOST_TIMEOUT_S = 2.0
+
     def __init__(self, observer: SqlObserver, account: SqlAccount, port: int = 5432) -> None:
         self._observer, self._account, self._port = observer, account, port
+
+    @staticmethod
+    def host_list_timeout(host: str) -> float:
+        """Return the seconds that it takes at most to try every host of a comma-separated list; 0 for a single host."""
+        hosts = host.split(",")
+        return SqlClient.HOST_TIMEOUT_S * len(hosts) if len(hosts) > 1 else 0.0
+
+    @staticmethod
+    def split_host_port(host: str, port: int) -> tuple[str, int]:
+        """Split `host[:port]`, with `port` as the default. A Service may use a different port than its pods."""
+        if host.count(":") != 1:  # several colons mean an IPv6 address
+            return host, int(port)
+        name, _, explicit_port = host.partition(":")
+        return name, int(explicit_port or port)
 
     def ask(self, host: str, statement: str, params: Sequence[Any] = (), within: float = 5.0) -> list[Row]:
         """Run a statement with a timeout of `within` seconds, and return its rows as dicts. Raises SqlError.
@@ -89,9 +91,9 @@ class SqlClient:
         `host` may list several hosts, separated by commas. The timeout is then extended if necessary, so that one that
         hangs leaves time for the others.
         """
-        within = max(within, 2 * host_list_timeout(host))  # the observer allows half of it for connecting
+        within = max(within, 2 * self.host_list_timeout(host))  # the observer allows half of it for connecting
         result = self._observer.ask_sql(
-            *split_host_port(host, self._port),
+            *self.split_host_port(host, self._port),
             self._account.user,
             self._account.password,
             self._account.database,

@@ -21,6 +21,7 @@ from holdfast.discovery import namespace
 from holdfast.discovery.changes import with_fixes
 from holdfast.discovery.endpoints import ENDPOINT_NOT_MEASURED
 from holdfast.discovery.profile_findings import discover_store, store_findings
+from holdfast.discovery.workload import DiscoveredComponent
 from holdfast.failover import disk_space
 from holdfast.failover.connections import FEW_CONNECTIONS, connection_findings, connections_for_writers
 from holdfast.findings import rules
@@ -28,6 +29,7 @@ from holdfast.findings.finding import Finding, Rule, Stops, as_findings
 from holdfast.findings.guesses import is_guess
 from holdfast.kube import ApiError, Json
 from holdfast.kube.workloads import is_on_claim, mounts_only_ephemeral
+from holdfast.observer import presence
 from holdfast.observer.plan import MAX_PROBE_RUN_S, ProbePlan, ProbeSpec
 from holdfast.observer.writer_limits import limit_writers
 from holdfast.profiles.stores import CACHE, DATABASE, KINDS, QUEUE
@@ -150,6 +152,10 @@ class BaseStore(StoreWorkload, ABC):
         with recovery.recording_timeout(limit):
             self.await_rejoin(world, recovery.shorten_timeout(limit))
 
+    def recovery_timeout(self, world: World, seconds: float) -> float:
+        """Return how long to wait for a member: `seconds`, or less if an earlier wait for recovery has timed out."""
+        return recovery_tracker_of(world).shorten_timeout(seconds)
+
     def require_all_rejoined(self, world: World, within: float) -> None:
         """Wait for the fault to end, then raise Broken unless all members rejoin in `within` seconds."""
         if incident := world.find_incident(Incident):
@@ -173,6 +179,10 @@ class BaseStore(StoreWorkload, ABC):
         require_test_data_allowed(self)
         if needs_space:
             require_free_space(self)
+
+    def other_live_runs(self) -> set[str]:
+        """Return the ids of the other runs of holdfast that are active in the cluster, and may write to this store."""
+        return {entry.run for entry in presence.entries(self.system.cluster) if entry.alive} - {self.system.run}
 
     # Findings.
 
@@ -231,10 +241,12 @@ class BaseStore(StoreWorkload, ABC):
         """Return the findings with the fixes that can be derived from the manifests."""
         if not findings:
             return []
+        return with_fixes(self.discovered(), findings)
+
+    def discovered(self) -> DiscoveredComponent | None:
+        """Return what `holdfast discover` finds out about this store, or None if it does not recognise it."""
         kind = self.system.profile.kind_of(self.name)
-        if not kind:
-            return list(findings)
-        return with_fixes(discover_store(self.namespace_objects, kind, self.entry), findings)
+        return discover_store(self.namespace_objects, kind, self.entry) if kind else None
 
     @cached_property
     def namespace_objects(self) -> namespace.Namespace:

@@ -46,6 +46,8 @@ from holdfast.verdicts.verdict import Measurement
 
 # What happened: the primary ended, stopped responding, lost its node or handed over; or a replica stopped responding.
 FailoverEvent = Literal["restart", "takeover", "lost node", "switchover", "lost replica"]
+_TAKEOVER_S = 30.0  # what the general features promise for one failover
+_SUCCESSOR_POLL_S = 0.25  # short, because the second fault must come before redundancy is restored
 _TAKEOVER_PROPAGATION_S = 2.0  # until a takeover is known everywhere: Sentinels inform each other this often
 
 
@@ -342,6 +344,26 @@ class Failover(Incident):
             self._await_takeover(deadline)
         self.traffic.settle(self.injected_at, deadline.left(), self.is_impact_over)
         return not deadline.over
+
+    def await_successor(self) -> str:
+        """Wait until another member confirms a write, and return its name. Raise Broken with the cause if none does."""
+        former_leader = self.leader.name
+
+        def successors(_: Deadline) -> list[str]:
+            return [write.answered_by for write in self.writes_after_takeover() if write.answered_by != former_leader]
+
+        def complaints(names: Sequence[str]) -> list[Complaint]:
+            if names:
+                return []
+            return [*self.downtime_causes(_TAKEOVER_S), f"no member took over from {former_leader}"]
+
+        def pause(deadline: Deadline) -> None:
+            SYSTEM_CLOCK.sleep(deadline.left(at_most=_SUCCESSOR_POLL_S))
+
+        matcher: ComplaintMatcher[list[str]] = without_complaints("a write confirmed by another member", complaints)
+        reason = f"No other {member_of(self.noun)} took over"
+        names = self.world.eventually(successors, matcher, _TAKEOVER_S, reason, pause=pause)
+        return names[-1]
 
     def _await_takeover(self, deadline: Deadline) -> None:
         """Wait until another member has taken over as primary. A timeout raises nothing."""

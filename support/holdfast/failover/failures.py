@@ -11,9 +11,7 @@ from dataclasses import replace
 from enum import StrEnum
 
 from holdfast.base.errors import Skipped, Unknown
-from holdfast.base.explanation import Complaint
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
 from holdfast.failover.base_store import BaseStore, find_any_store
 from holdfast.failover.failover import Failover, SecondFailure, prepare_failover, prepare_store_incident
 from holdfast.failover.health_checks import require_one_primary
@@ -53,8 +51,6 @@ from holdfast.verdicts import recovery_budget
 from holdfast.verdicts.downtime import Moment
 
 NODE_BACK_S = 300.0  # the node is powered on again by then, even if holdfast has died
-_TAKEOVER_S = 30.0  # what the general features promise for one failover
-_SUCCESSOR_POLL_S = 0.25  # short, because the second fault must come before redundancy is restored
 _MISSING_AFTER_NETWORK_FAULT = "missing after the network was restored"
 
 
@@ -340,7 +336,7 @@ def lose_member(world: World, noun: str, loss: PodLoss) -> Incident:
 def lose_successor(world: World, loss: PodLoss) -> SecondFailure:
     """Crash or kill the new primary as soon as it has confirmed a write. Raise Broken if no member takes over."""
     incident = Failover.of(world)
-    name = await_successor(incident)
+    name = incident.await_successor()
     successor = next((pod for pod in incident.store.pods() if pod.name == name), None)
     if successor is None:
         raise Unknown(f"the new primary {name} confirmed a write, but no pod has that name")
@@ -350,27 +346,6 @@ def lose_successor(world: World, loss: PodLoss) -> SecondFailure:
     before = probe_run.marks[injection.before]
     after = probe_run.marks.get(injection.after, before)
     return SecondFailure(successor, injection, Moment(before, after))
-
-
-def await_successor(incident: Failover) -> str:
-    """Wait until another member confirms a write, and return its name. Raise Broken with the cause if none does."""
-    former_leader = incident.leader.name
-
-    def successors(_: Deadline) -> list[str]:
-        return [write.answered_by for write in incident.writes_after_takeover() if write.answered_by != former_leader]
-
-    def complaints(names: Sequence[str]) -> list[Complaint]:
-        if names:
-            return []
-        return [*incident.downtime_causes(_TAKEOVER_S), f"no member took over from {former_leader}"]
-
-    def pause(deadline: Deadline) -> None:
-        SYSTEM_CLOCK.sleep(deadline.left(at_most=_SUCCESSOR_POLL_S))
-
-    matcher: ComplaintMatcher[list[str]] = without_complaints("a write confirmed by another member", complaints)
-    reason = f"No other {member_of(incident.noun)} took over"
-    names = incident.world.eventually(successors, matcher, _TAKEOVER_S, reason, pause=pause)
-    return names[-1]
 
 
 def lose_all_members(world: World, noun: str, loss: PodLoss) -> Incident:

@@ -35,7 +35,7 @@ from holdfast.observer.install import (
 )
 from holdfast.observer.instances import DAEMONSETS, SharedWorkload, installed_versions, no_pods_patch, users_of
 from holdfast.observer.own_pods import LIVENESS, outside_mesh
-from holdfast.profiles.observer import OWN_IMAGE, ObserverSection
+from holdfast.profiles.observer import ObserverSection
 
 _NAME_PLACEHOLDER = "THE-NAME"  # stands for the workload's name in its manifest
 _RETRY_ANNOTATION = "holdfast.dev/asked-again"
@@ -181,7 +181,7 @@ class OwnWorkload:
         template = bodies[-1]["spec"]["template"]
         spec = template["spec"]
         for container in spec["containers"]:
-            container |= {"image": source.image or OWN_IMAGE, **LIVENESS}
+            container |= {"image": source.image_or_default, **LIVENESS}
             container["env"] += [{"name": key, "value": value} for key, value in self.variables.items()]
         if not self.in_mesh:
             template["metadata"] = outside_mesh(template["metadata"])

@@ -30,6 +30,7 @@ from holdfast.findings.fixer import in_profile
 from holdfast.findings.guesses import as_confirmed, as_guess
 from holdfast.findings.keepers import at_source, change_in_words, find_managing_source, is_known
 from holdfast.findings.scope import PromisesAtRisk
+from holdfast.findings.values import setting_names
 from holdfast.findings.workload import manual_rollout_warning, rolled_out, target_of
 from holdfast.kube import Json
 from holdfast.kube.quantities import amount
@@ -74,6 +75,7 @@ __all__ = [
     "rolled_out",
     "rules",
     "services_for_writes",
+    "setting_names",
     "stores_outside",
     "target_of",
     "with_endpoints",

@@ -10,6 +10,8 @@ A new kind of fault subclasses `BaseFault`, and declares its `effects` in a `Fau
 can list it.
 """
 
+from holdfast.failover.api_outage import cut_off_from_api
+from holdfast.failover.application_partition import cut_off_application
 from holdfast.failover.failover import prepare_failover
 from holdfast.failover.health_checks import reject_data_loss_risk
 from holdfast.faults import effects, means
@@ -17,10 +19,10 @@ from holdfast.faults.base import Fault, NothingToRevert
 from holdfast.faults.crashes import PodsKilled
 from holdfast.faults.intents import ByItself
 from holdfast.faults.means import Means
-from holdfast.faults.processes import ContainerRef, container_state, why_cannot_freeze
+from holdfast.faults.processes import ContainerRef, ExecFault, ProcessesFrozen, container_state, why_cannot_freeze
 from holdfast.faults.proof import FaultFailed, wait_for_evidence
 from holdfast.faults.scripts import Processes
-from holdfast.faults.spec import BaseFault, FaultSpec
+from holdfast.faults.spec import EXEC_IN_PODS, BaseFault, FaultSpec
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import ApiError, NotFound
 from holdfast.kube.rbac import Permission
@@ -30,11 +32,13 @@ from holdfast.scenario.injection.victim import Victim, incident_action, run, sto
 from holdfast.scenario.platform.workloads import PodLoss
 
 __all__ = [
+    "EXEC_IN_PODS",
     "ApiError",
     "BaseFault",
     "ByItself",
     "Cluster",
     "ContainerRef",
+    "ExecFault",
     "Fault",
     "FaultFailed",
     "FaultSpec",
@@ -46,10 +50,13 @@ __all__ = [
     "PodLoss",
     "PodsKilled",
     "Processes",
+    "ProcessesFrozen",
     "ScenarioFaults",
     "Victim",
     "Whom",
     "container_state",
+    "cut_off_application",
+    "cut_off_from_api",
     "effects",
     "incident_action",
     "means",

@@ -23,23 +23,37 @@ To support entries with `external`, set the section's `outside_keys`, and pass a
 """
 
 from holdfast.base.english import format_value, the
-from holdfast.base.errors import AccessDenied, Broken, Refusal, Skipped, Unknown, explanation_of, unsafe_target
+from holdfast.base.errors import (
+    AccessDenied,
+    Broken,
+    ExitCode,
+    Refusal,
+    Skipped,
+    Unknown,
+    explanation_of,
+    unsafe_target,
+)
 from holdfast.base.expect import expect
-from holdfast.base.explanation import Complaint, Explanation
+from holdfast.base.explanation import Advice, Complaint, Detail, Explanation
 from holdfast.base.hosts import with_port
+from holdfast.base.inferred import mark_inferred
 from holdfast.base.matchers import ComplaintMatcher, Final, without_complaints
-from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, eventually, is_cluster_connection_error
+from holdfast.base.plugins import Plugins
+from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, eventually, is_cluster_connection_error, throughout
+from holdfast.clients.http import HttpResponse
+from holdfast.clients.sql import SqlAccount, SqlClient, SqlError
 from holdfast.facts.attach import attach_table
 from holdfast.facts.caveats import attach_caveat
 from holdfast.facts.folders import is_watch_run
+from holdfast.facts.inferences import attach_inference
 from holdfast.failover.access import Access, access_denied, collect_all_problems
-from holdfast.failover.base_store import BaseStore, start_consumer, start_member_writer
+from holdfast.failover.base_store import BaseStore, begin_writing, start_consumer, start_member_writer
 from holdfast.failover.credentials import password_of, read_unmasked_secret, require_hosts_in_cluster, tls_of
 from holdfast.failover.external.store import Identity, NoAnswer, OutsideStore
 from holdfast.failover.failover import Failover
 from holdfast.failover.led_store import Leadership
 from holdfast.failover.ledger import check_confirmed_data
-from holdfast.failover.primary_service import PrimaryService
+from holdfast.failover.primary_service import PrimaryService, ServiceBackends
 from holdfast.failover.setup_wait import await_no_problems
 from holdfast.failover.store import Kind, PartitionedStore, Store
 from holdfast.failover.switchover import Switchover
@@ -55,14 +69,16 @@ from holdfast.observer.run import ObserverError
 from holdfast.profiles import Profile
 from holdfast.profiles.endpoints import EndpointsSection, WriteEndpoint
 from holdfast.profiles.model import Account
-from holdfast.profiles.section import Section
+from holdfast.profiles.section import Section, with_plugin_keys
 from holdfast.profiles.stores import Server, StoreSection
 from holdfast.profiles.tls import ClientTls, section_from_boolean
-from holdfast.profiles.values import Credential, Name, NameOrEmpty, SecretKey, SecretKeyOrEmpty
-from holdfast.profiles.workload import WorkloadSection
+from holdfast.profiles.values import Credential, Name, NameOrEmpty, NamespaceName, Quantity, SecretKey, SecretKeyOrEmpty
+from holdfast.profiles.workload import OperatorResource, WorkloadSection
+from holdfast.report.redaction import mask_secrets
 from holdfast.scenario.guards.safety import MEMBER_QUERY_TIMEOUT_S
-from holdfast.scenario.judging.blame import record_causes
-from holdfast.scenario.platform.installation import Installation
+from holdfast.scenario.judging.blame import record_causes, suggested_fixes
+from holdfast.scenario.judging.judgement import MeasuredEndpoint
+from holdfast.scenario.platform.installation import ClientTimeouts, Installation
 from holdfast.scenario.platform.store_abilities import (
     AwaitsWorstMoment,
     ConnectionLimit,
@@ -93,6 +109,7 @@ from holdfast.scenario.traffic import DIRECT, MINORITY, Traffic, Writers, new_le
 from holdfast.scenario.traffic.spec import WritersSpec
 from holdfast.scenario.world import World
 from holdfast.verdicts.checkers import AtLeastOnce, Converged, NothingLost, Unique
+from holdfast.verdicts.downtime import Downtime
 from holdfast.verdicts.history import Checker, History, Operation, ReadBack, Reading
 from holdfast.verdicts.ledger import LedgerVerdict, StoredRow, compare_writes, row_of_note, row_of_table
 from holdfast.verdicts.order import InOrder
@@ -110,12 +127,14 @@ __all__ = [
     "Access",
     "AccessDenied",
     "Account",
+    "Advice",
     "AtLeastOnce",
     "AwaitsWorstMoment",
     "BaseStore",
     "Broken",
     "Change",
     "Checker",
+    "ClientTimeouts",
     "ClientTls",
     "Complaint",
     "ComplaintMatcher",
@@ -124,10 +143,13 @@ __all__ = [
     "Converged",
     "Credential",
     "Deadline",
+    "Detail",
     "DiagnosesFailover",
+    "Downtime",
     "EndpointWriters",
     "EndpointsSection",
     "EstimatesTakeover",
+    "ExitCode",
     "ExplainsDowntime",
     "ExplainsLostWrites",
     "Explanation",
@@ -138,6 +160,7 @@ __all__ = [
     "GuardsOutage",
     "GuardsSwitchover",
     "History",
+    "HttpResponse",
     "Identity",
     "InOrder",
     "Installation",
@@ -146,21 +169,26 @@ __all__ = [
     "LedgerVerdict",
     "Leftover",
     "LeftoverCounter",
+    "MeasuredEndpoint",
     "Measurement",
     "Name",
     "NameOrEmpty",
+    "NamespaceName",
     "NeedsBootstrap",
     "NoAnswer",
     "NothingLost",
     "ObserverError",
     "OneWriter",
     "Operation",
+    "OperatorResource",
     "OutsideStore",
     "PartitionedStore",
+    "Plugins",
     "Pod",
     "PrimaryService",
     "ProbePlan",
     "Profile",
+    "Quantity",
     "ReadBack",
     "ReadPlace",
     "Reading",
@@ -181,7 +209,11 @@ __all__ = [
     "Section",
     "Server",
     "ServerUnreachable",
+    "ServiceBackends",
     "Skipped",
+    "SqlAccount",
+    "SqlClient",
+    "SqlError",
     "Stops",
     "Store",
     "StoreProbe",
@@ -203,8 +235,10 @@ __all__ = [
     "WritesToMember",
     "access_denied",
     "attach_caveat",
+    "attach_inference",
     "attach_table",
     "await_no_problems",
+    "begin_writing",
     "budget",
     "check_confirmed_data",
     "collect_all_problems",
@@ -215,6 +249,8 @@ __all__ = [
     "format_value",
     "is_cluster_connection_error",
     "is_watch_run",
+    "mark_inferred",
+    "mask_secrets",
     "mounts_only_ephemeral",
     "new_ledger",
     "password_of",
@@ -228,9 +264,12 @@ __all__ = [
     "start_consumer",
     "start_member_writer",
     "startup_budget",
+    "suggested_fixes",
     "the",
+    "throughout",
     "tls_of",
     "unsafe_target",
+    "with_plugin_keys",
     "with_port",
     "without_complaints",
 ]

@@ -22,7 +22,7 @@ from holdfast.observer.plan import MAX_PROBE_RUN_S, HttpProbe, ProbePlan, Respon
 from holdfast.scenario.incident import Incident
 from holdfast.scenario.traffic import DIRECT, Traffic, new_ledger
 from holdfast.scenario.traffic.spec import TrafficSpec
-from holdfast.scenario.traffic.traffic_guard import start_traffic
+from holdfast.scenario.traffic.traffic_guard import guard_of, start_traffic
 from holdfast.verdicts.attempts import Attempt
 from holdfast.verdicts.ledger import StoredRow, row_of_table, row_of_write
 
@@ -39,6 +39,7 @@ __all__ = [
     "Traffic",
     "TrafficSpec",
     "WriteProbe",
+    "guard_of",
     "new_ledger",
     "read_note",
     "row_of_table",

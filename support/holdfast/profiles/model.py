@@ -19,7 +19,7 @@ from holdfast.profiles.section import LazySection, with_keys
 from holdfast.profiles.section import Section as Section  # systems with a section of their own build on it
 from holdfast.profiles.stop import StopCondition, require_named_conditions
 from holdfast.profiles.stores import KINDS, NO_PODS, StoreSection, is_noun, nouns_of
-from holdfast.profiles.values import Name, Namespace, SecretKey
+from holdfast.profiles.values import Name, NamespaceName, SecretKey
 from holdfast.profiles.watch import Command, WatchLimits
 from holdfast.profiles.website import Web
 from holdfast.profiles.workload import Autoscaler, WorkloadSection
@@ -71,7 +71,7 @@ class Times(Section):
 class LocationSection(Section):
     """The cluster and namespace of the system under test."""
 
-    namespace: Namespace
+    namespace: NamespaceName
     """the namespace of the system"""
     context: str = ""
     """the only kubeconfig context in which this profile may run. By default, it runs in the selected context"""

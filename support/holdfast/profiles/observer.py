@@ -30,6 +30,11 @@ class ObserverSection(Section):
         """Return the `imagePullSecrets` field of a pod spec, or an empty dict if no Secret is set."""
         return {"imagePullSecrets": [{"name": self.pull_secret}]} if self.pull_secret else {}
 
+    @property
+    def image_or_default(self) -> str:
+        """The image for holdfast's own pods."""
+        return self.image or OWN_IMAGE
+
     def security_context(self, *, volumes: bool = False) -> dict[str, Any]:
         """Return a pod securityContext that meets the Pod Security Standard `restricted`.
 

@@ -7,7 +7,7 @@ import sys
 from collections.abc import Callable, Mapping
 from typing import Any, ClassVar, get_args
 
-from pydantic import BaseModel, ConfigDict, GetJsonSchemaHandler, ValidationInfo, create_model, field_validator
+from pydantic import BaseModel, ConfigDict, Field, GetJsonSchemaHandler, ValidationInfo, create_model, field_validator
 from pydantic_core import core_schema
 
 
@@ -105,3 +105,15 @@ def section_of(annotation: Any) -> type[BaseModel] | None:
     if isinstance(annotation, type) and issubclass(annotation, LazySection):
         return annotation.section()
     return annotation if isinstance(annotation, type) and issubclass(annotation, BaseModel) else None
+
+
+def with_plugin_keys(name: str, base: type[Section], plugins: Mapping[str, Any], description: str) -> Any:
+    """Create a subclass of `base` with an optional key for each plugin, whose `section` defines that key's value.
+
+    A plugin is loaded only when a profile uses its key.
+    """
+
+    def field_for(key: str) -> Any:
+        return LazySection.of(lambda: plugins[key].section) | None, Field(None, description=description)
+
+    return with_keys(name, base, {key: field_for(key) for key in plugins})

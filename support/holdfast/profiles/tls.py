@@ -9,8 +9,6 @@ from pydantic import model_validator
 from holdfast.profiles.section import Section
 from holdfast.profiles.values import SecretKeyOrEmpty
 
-NO_TLS_REMEDY = "Enable TLS on the server. To send the password without TLS, set `tls: false` in the profile."
-
 
 class ClientTls(Section):
     """TLS for a store.

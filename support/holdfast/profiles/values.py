@@ -79,7 +79,7 @@ def _validate_quantity(text: str) -> str:
     return text
 
 
-Namespace = Annotated[str, AfterValidator(_validate_namespace)]
+NamespaceName = Annotated[str, AfterValidator(_validate_namespace)]
 NamespaceOrEmpty = Annotated[str, AfterValidator(lambda text: text and _validate_namespace(text))]
 NameOrEmpty = Annotated[str, AfterValidator(validate_name)]
 Name = Annotated[NameOrEmpty, AfterValidator(_require_non_empty)]

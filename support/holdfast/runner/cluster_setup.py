@@ -142,7 +142,7 @@ def open_fault_session(
         lease.acquire(janitor_name, namespace)
     with contextlib.suppress(ApiError):  # then its first fault notes it
         history.log_fault(cluster, "nothing yet", None, run)
-    image = profile.observer.image or OWN_IMAGE
+    image = profile.observer.image_or_default
     runner = FaultRunner(cluster, guards, run, lease.require_held, image, in_worker=in_worker, stop=stop)
     return LeasedFaultSession(cluster, runner, lease)
 

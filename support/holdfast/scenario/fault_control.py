@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from holdfast.faults.base import Fault, Injection
+from holdfast.faults.base import Fault, Injection, Marker
 from holdfast.scenario.durations import end_failures
 from holdfast.scenario.injection.injector import injector, is_fault_ongoing, require_fault_injected
 from holdfast.scenario.platform.workloads import Pod
@@ -27,12 +27,19 @@ class ScenarioFaults:
         """
         injector(self._world)
 
-    def inject_once(self, fault: Fault, pods: Sequence[Pod], *, alongside: bool = False) -> None:
+    def start(self, fault: Fault, markers: Sequence[Marker]) -> Injection:
+        """Inject a fault that restarts no pod, and leave it in effect. `markers` record the time of the injection."""
+        return injector(self._world).inject(fault, markers, [])
+
+    def inject_once(
+        self, fault: Fault, pods: Sequence[Pod], *, alongside: bool = False, markers: Sequence[Marker] = ()
+    ) -> None:
         """Inject an instantaneous fault, such as a crash. Unlike `inject`, this starts no measurement of downtime.
 
         `pods` may restart because of it. With `alongside`, the platform need not have recovered from an earlier fault.
+        `markers`, such as `world.traffic.run`, record the time of the injection.
         """
-        injector(self._world).inject_once(fault, pods, alongside=alongside)
+        injector(self._world).inject_once(fault, pods, markers, alongside=alongside)
 
     def active(self) -> list[Injection]:
         """Return the faults that are still in effect. Each entry has its `fault`, and its planned end in `until`."""

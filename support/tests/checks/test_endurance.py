@@ -15,7 +15,7 @@ from holdfast.checks.calls.proxy import CallProxy
 from holdfast.checks.diagnosis import describe_faults_of_other_runs
 from holdfast.checks.served import statistics_of
 from holdfast.checks.web.soak_test import MEMORY, SoakMetrics, has_no_leak
-from holdfast.clients.sql import split_host_port
+from holdfast.clients.sql import SqlClient
 from holdfast.faults.base import Injection
 from holdfast.faults.intents import Intent
 from holdfast.faults.processes import ContainerRef
@@ -164,9 +164,9 @@ def test_a_database_must_have_its_tables_and_constraints(rows: Any, lost: int, w
 
 
 def test_a_service_may_publish_another_port_than_its_members_have() -> None:
-    assert split_host_port("orders.shop:5433", 5432) == ("orders.shop", 5433)
-    assert split_host_port("10.0.0.1", 5432) == ("10.0.0.1", 5432)
-    assert split_host_port("fd00::1", 5432) == ("fd00::1", 5432)
+    assert SqlClient.split_host_port("orders.shop:5433", 5432) == ("orders.shop", 5433)
+    assert SqlClient.split_host_port("10.0.0.1", 5432) == ("10.0.0.1", 5432)
+    assert SqlClient.split_host_port("fd00::1", 5432) == ("fd00::1", 5432)
 
 
 def test_an_open_fault_of_another_run_is_a_cause_where_it_reaches_the_system() -> None:

@@ -39,7 +39,6 @@ _LAYER = {name: level for level, names in enumerate(_LAYERS) for name in names.s
 _TEMPLATE = "holdfast/commands/init/template/"  # a team's files, which use the public API
 _AGENT = "holdfast/observer/agent"  # runs in a pod without the library, so it lies below all layers
 _SEAM = "holdfast/plugin"
-_BEFORE_THE_SEAM = ("postgres",)  # stores that use the library's internals
 _IN_THE_OBSERVER = ("probe.py", "queries.py")
 _SHARED = ("common", "setups")  # folders beside the examples
 _EXAMPLE_WORDS = ("jewelry", "persys", "shops?", "sales?")  # beside their names and the ids of their promises
@@ -251,7 +250,7 @@ def foreign_stores(files: Files) -> Iterator[str]:
 
 def beyond_the_seam(files: Files) -> Iterator[str]:
     """A store imports what a plugin could: its own folder, and the public modules that exist where the file runs."""
-    for kind in (folder for folder in _kinds(files) if len(folder.parts) == 3 and folder.name not in _BEFORE_THE_SEAM):
+    for kind in (folder for folder in _kinds(files) if len(folder.parts) == 3):
         for path, imported in _edges(files, f"{kind}/"):
             in_pod, package = path.name in _IN_THE_OBSERVER, imported.parts[0]
             if imported.is_relative_to(kind):  # so the host needs no client, and the observer no library

@@ -14,7 +14,7 @@ import pytest
 
 from holdfast.base.errors import AccessDenied, Unknown
 from holdfast.base.waiting import Deadline
-from holdfast.clients.sql import HOST_TIMEOUT_S
+from holdfast.clients.sql import SqlClient
 from holdfast.observer.agent.probes import probe_from
 from holdfast.stores.postgres import rules, writer
 from holdfast.stores.postgres.queries import PostgresConnection, PostgresLogin
@@ -141,7 +141,7 @@ def test_the_writer_allows_each_host_its_time_and_makes_extra_attempts(
     database = open_database(members, tmp_path)
     with writing(database) as traffic:
         plan = writer.direct_probe(database.system, "extra", f"{REPLICA},{PRIMARY}", traffic.ledger)
-        assert plan.connect_s == 2 * HOST_TIMEOUT_S
+        assert plan.connect_s == 2 * SqlClient.HOST_TIMEOUT_S
         probe = probe_from(replace(plan, rate=1, connect_s=HUNG_S / 2, statement_s=HUNG_S / 2).spec())
         result = asyncio.run(probe.extra(0))
         probe.close()

@@ -57,6 +57,11 @@ class RestoredCopyFault(BaseFault):
     _volumes: set[str] = field(default_factory=set, init=False)
 
     @property
+    def policy_name(self) -> str:
+        """The name of the NetworkPolicy that isolates the copy."""
+        return isolation.NAME
+
+    @property
     def target(self) -> str:
         return f"a copy in the namespace {self.place}"
 

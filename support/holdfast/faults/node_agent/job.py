@@ -24,7 +24,7 @@ from holdfast.kube.autoscalers import DO_NOT_EVICT_ANNOTATIONS
 from holdfast.kube.workloads import is_ready
 from holdfast.observer.install import NAMESPACE, pod_rejection_reason
 from holdfast.observer.own_pods import PROBES, container_status, outside_mesh
-from holdfast.profiles.observer import OWN_IMAGE, ObserverSection
+from holdfast.profiles.observer import ObserverSection
 
 _CODE_DIRECTORY = "/opt/agent"
 _JOB_LABEL = "holdfast.dev/job"
@@ -55,7 +55,7 @@ class ArmedJob:
 
     @property
     def image(self) -> str:
-        return self.source.image or OWN_IMAGE
+        return self.source.image_or_default
 
     @property
     def remedy(self) -> ByJob:

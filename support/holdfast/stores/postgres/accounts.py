@@ -6,15 +6,21 @@ from abc import abstractmethod
 from collections.abc import Mapping, Sequence
 from functools import cached_property
 
-from holdfast.base.errors import unsafe_target
-from holdfast.clients.sql import SqlAccount, SqlClient
-from holdfast.facts.folders import is_watch_run
-from holdfast.failover.base_store import BaseStore, begin_writing
-from holdfast.failover.credentials import password_of, read_unmasked_secret, tls_of
-from holdfast.observer import presence
-from holdfast.profiles import model
-from holdfast.scenario.platform.store_abilities import ConnectionLimit, ReportsConnectionLimits
-from holdfast.scenario.traffic import Traffic
+from holdfast.plugin.store import (
+    Account,
+    BaseStore,
+    ConnectionLimit,
+    ReportsConnectionLimits,
+    SqlAccount,
+    SqlClient,
+    Traffic,
+    begin_writing,
+    is_watch_run,
+    password_of,
+    read_unmasked_secret,
+    tls_of,
+    unsafe_target,
+)
 from holdfast.stores.postgres.connections import read_limits
 from holdfast.stores.postgres.section import PostgresSection
 from holdfast.stores.postgres.table import PostgresLedgerTable, qualified_table_name
@@ -54,7 +60,7 @@ class PostgresBase(BaseStore, ReportsConnectionLimits):
         return self.entry.external.port if self.entry.external else self.entry.port
 
     @cached_property
-    def account(self) -> model.Account:
+    def account(self) -> Account:
         """holdfast's account, with the user and database names read from Secrets where the profile asks for that."""
         configured = self.entry.account
         secret_refs = {"user": configured.user_from, "database": configured.database_from}
@@ -63,7 +69,7 @@ class PostgresBase(BaseStore, ReportsConnectionLimits):
         )
 
     @property
-    def _reader(self) -> model.Account:
+    def _reader(self) -> Account:
         """The account for read queries: the installation's read-only account, or else holdfast's."""
         return self.system.reader_account or self.account
 
@@ -90,7 +96,7 @@ class PostgresBase(BaseStore, ReportsConnectionLimits):
         """
         system, table = self.system, self.ledger_table
         is_watch = is_watch_run()
-        conflicting_runs = {entry.run for entry in presence.entries(system.cluster) if entry.alive} - {system.run}
+        conflicting_runs = self.other_live_runs()
         if not is_watch and not conflicting_runs:
             return
         owner = table.owning_run()
@@ -109,7 +115,7 @@ class PostgresBase(BaseStore, ReportsConnectionLimits):
         """The schema-qualified name of holdfast's test table."""
         return qualified_table_name(self.entry.account.table_schema)
 
-    def credentials_for(self, account: model.Account, database: str = "") -> SqlAccount:
+    def credentials_for(self, account: Account, database: str = "") -> SqlAccount:
         """Return the credentials for an account of the profile, including its password and TLS certificates."""
         return SqlAccount(account.user, password_of(self, account.secret), database or account.database, self._tls)
 
@@ -118,6 +124,6 @@ class PostgresBase(BaseStore, ReportsConnectionLimits):
         """The TLS settings and certificates for connections, or None if the profile has none."""
         return tls_of(self, self.entry.tls)
 
-    def _sql_as(self, account: model.Account, port: int = 0, database: str = "") -> SqlClient:
+    def _sql_as(self, account: Account, port: int = 0, database: str = "") -> SqlClient:
         """Return a SQL client that logs in with the account, optionally on another port or to another database."""
         return SqlClient(self.system.observer, self.credentials_for(account, database), port or self.port)

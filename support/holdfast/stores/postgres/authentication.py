@@ -4,11 +4,7 @@ from __future__ import annotations
 
 import re
 
-from holdfast.base.errors import AccessDenied
-from holdfast.clients.sql import SqlError
-from holdfast.failover.access import access_denied
-from holdfast.profiles import model
-from holdfast.profiles.tls import NO_TLS_REMEDY, ClientTls
+from holdfast.plugin.store import AccessDenied, Account, ClientTls, SqlError, access_denied
 
 INSUFFICIENT_PRIVILEGE = "42501"  # SQLSTATE of a missing privilege
 GRANT_MONITOR = "GRANT pg_monitor TO {user};"
@@ -29,21 +25,21 @@ _REMEDIES = {
         "CREATE DATABASE {database} OWNER {user}; or correct `account.database`."
     ),
     r"permission denied for database": "GRANT CONNECT ON DATABASE {database} TO {user};",
-    r"server does not support SSL": NO_TLS_REMEDY,
+    r"server does not support SSL": "Enable TLS on the server. To send the password without TLS, set `tls: false` in the profile.",
     r"pg_hba\.conf|certificate|authentication (failed|method)": (
         "Put this line at the top of pg_hba.conf: host {database} {user} <the pods' CIDR> scram-sha-256"
     ),
 }
 
 
-def explain_server_rejection(name: str, host: str, account: model.Account, error: SqlError) -> AccessDenied | None:
+def explain_server_rejection(name: str, host: str, account: Account, error: SqlError) -> AccessDenied | None:
     """Return an AccessDenied with a remedy if the database `name` rejected the account, or None for other errors."""
     remedies = (remedy for pattern, remedy in _REMEDIES.items() if re.search(pattern, error.error))
     remedy = GRANT_MONITOR if error.sqlstate == INSUFFICIENT_PRIVILEGE else next(remedies, "")
     return access_denied(name, f"{host}: {error.error}", format_remedy(remedy, account)) if remedy else None
 
 
-def explain_pooler_rejection(name: str, service: str, account: model.Account, error: SqlError) -> AccessDenied | None:
+def explain_pooler_rejection(name: str, service: str, account: Account, error: SqlError) -> AccessDenied | None:
     """Return an AccessDenied with a remedy if a connection pooler rejected the account, or None for other errors.
 
     A pooler has its own lists of users and databases, so the remedy differs from that for a server.
@@ -55,7 +51,7 @@ def explain_pooler_rejection(name: str, service: str, account: model.Account, er
     return access_denied(name, observation, format_remedy(remedy, account))
 
 
-def format_remedy(remedy: str, account: model.Account) -> str:
+def format_remedy(remedy: str, account: Account) -> str:
     """Fill the account's user, database and Secret into a remedy template, quoting the names for SQL."""
     secret = account.secret or "<secret>/<key>"
     return remedy.format(

@@ -4,8 +4,7 @@ from __future__ import annotations
 
 import re
 
-from holdfast.discovery.workload import DeclaredWorkload
-from holdfast.kube import Json
+from holdfast.plugin.discovery import DeclaredWorkload, Json
 from holdfast.stores.postgres import hints
 
 NAME = "pg_auto_failover"

@@ -7,13 +7,11 @@ from dataclasses import dataclass
 from datetime import datetime, timedelta
 from typing import ClassVar
 
-from holdfast.base.errors import Unknown
-from holdfast.facts.inferences import attach_inference
-from holdfast.kube.lookups import find
-from holdfast.scenario.inspections.results import Inspection
-from holdfast.scenario.platform.installation import Installation
+from holdfast.plugin.checks import Inspection
+from holdfast.plugin.kube import find
+from holdfast.plugin.restore import format_time_span
+from holdfast.plugin.store import Installation, Unknown, attach_inference
 from holdfast.stores.postgres.cluster import postgres_of
-from holdfast.verdicts.restore import format_time_span
 
 
 @dataclass(frozen=True, slots=True)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from holdfast.verdicts.recovery_budget import RecoveryBudget, budget
+from holdfast.plugin.store import RecoveryBudget, budget
 
 # Fixed allowances in seconds. They are not settings: they were measured, or are hard-coded in the programs.
 _PROMOTION = 3.0  # 2 s of this are spent waiting for the unresponsive primary

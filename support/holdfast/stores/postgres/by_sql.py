@@ -5,13 +5,9 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping, Sequence
 from typing import Any
 
-from holdfast.base.errors import Unknown
-from holdfast.clients.sql import SqlError
-from holdfast.failover.store import Store
-from holdfast.faults.base import Fault
-from holdfast.kube import Json
-from holdfast.scenario.platform.installation import ClientTimeouts
-from holdfast.scenario.platform.workloads import Pod
+from holdfast.plugin.discovery import Json
+from holdfast.plugin.faults import Fault
+from holdfast.plugin.store import ClientTimeouts, Pod, SqlError, Store, Unknown
 from holdfast.stores.postgres.settings import SYNCHRONOUS_MODE, FailoverSettings, UnknownTiming
 
 _STANDBY_NAMES_SQL = "SELECT current_setting('synchronous_standby_names') AS names"

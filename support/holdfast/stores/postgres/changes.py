@@ -5,12 +5,17 @@ from __future__ import annotations
 import shlex
 from collections.abc import Callable, Mapping, Sequence
 
-from holdfast.discovery.workload import DeclaredWorkload, StoreData
-from holdfast.findings.change import Change
-from holdfast.findings.commands import all_of, kubectl
-from holdfast.findings.finding import Finding, Rule
-from holdfast.findings.keepers import change_in_words
-from holdfast.kube import Json
+from holdfast.plugin.discovery import (
+    Change,
+    DeclaredWorkload,
+    Finding,
+    Json,
+    Rule,
+    StoreData,
+    all_of,
+    change_in_words,
+    kubectl,
+)
 
 FixesByRule = Mapping[Rule, Callable[[Finding], Sequence[Change]]]
 # Builds the change that sets parameters of the server, from the rule, a text and the parameters.

@@ -10,30 +10,35 @@ from typing import Any, cast
 
 from hamcrest import not_
 
-from holdfast.base.errors import Broken, Unknown
-from holdfast.base.explanation import Complaint
-from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, eventually, fixed_interval
-from holdfast.clients.sql import Row, SqlError
-from holdfast.failover.access import Access, access_denied
-from holdfast.failover.led_store import Leadership
-from holdfast.failover.primary_service import PrimaryService
-from holdfast.failover.store import Store
-from holdfast.faults.base import Fault
-from holdfast.faults.scripts import Processes
-from holdfast.findings.finding import Finding, Stops
-from holdfast.kube.workloads import mount_containing
-from holdfast.profiles.endpoints import WriteEndpoint
-from holdfast.profiles.workload import WorkloadSection
-from holdfast.scenario.guards.safety import MEMBER_QUERY_TIMEOUT_S
-from holdfast.scenario.platform.installation import Installation
-from holdfast.scenario.platform.store_abilities import (
+from holdfast.plugin.faults import Fault, Processes
+from holdfast.plugin.kube import mount_containing
+from holdfast.plugin.store import (
+    MEMBER_QUERY_TIMEOUT_S,
+    SYSTEM_CLOCK,
+    Access,
     AwaitsWorstMoment,
+    Broken,
+    Complaint,
+    Deadline,
     DiagnosesFailover,
+    Finding,
+    Installation,
+    Leadership,
+    Pod,
+    PrimaryService,
     ReportsBlockedFailover,
     ReportsSynchronousReplicas,
+    SqlError,
+    Stops,
+    Store,
     SwitchesOver,
+    Unknown,
+    Workload,
+    WorkloadSection,
+    WriteEndpoint,
+    access_denied,
+    eventually,
 )
-from holdfast.scenario.platform.workloads import Pod, Workload
 from holdfast.stores.postgres import authentication, auto_failover, durability, host_lists, rules
 from holdfast.stores.postgres.accounts import PostgresBase
 from holdfast.stores.postgres.by_sql import BySql
@@ -321,7 +326,7 @@ class Postgres(
                     not_(last_renewal),
                     loop_wait + _QUERY_TIMEOUT_S,
                     reason,
-                    pause=fixed_interval(_LEASE_POLL_S),
+                    pause=lambda deadline: SYSTEM_CLOCK.sleep(deadline.left(at_most=_LEASE_POLL_S)),
                 )
 
     def data_folders(self, pod: Pod) -> list[str]:
@@ -407,7 +412,7 @@ class Postgres(
         service.has_responded = True
         return [pod.ip for pod in pods if pod.name == self.aliases.get(started)]
 
-    def _synchronous_names(self, read_replication: Callable[[], Sequence[Row]]) -> str:
+    def _synchronous_names(self, read_replication: Callable[[], Sequence[Mapping[str, Any]]]) -> str:
         """Return the comma-separated synchronous replicas, from the failover manager or else pg_stat_replication."""
         recorded = self.manager.synchronous()
         return ",".join(synchronous_replica_names(read_replication())) if recorded is None else recorded
@@ -451,7 +456,7 @@ class Postgres(
         receiver, timeline = str(state["receiver"] or ""), int(state["timeline"] or 0)
         return PostgresMember(pod, label, bool(state["follows"]), receiver, reported_primaries, timeline, manager_error)
 
-    def _read_replication(self, address: str) -> tuple[list[Row], str]:
+    def _read_replication(self, address: str) -> tuple[list[Mapping[str, Any]], str]:
         """Return the primary's pg_stat_replication, and the error if it could not be read."""
         try:
             rows = self.sql.ask(address, REPLICATION_SQL, within=_QUERY_TIMEOUT_S) if address else []

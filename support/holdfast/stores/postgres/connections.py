@@ -2,8 +2,7 @@
 
 from __future__ import annotations
 
-from holdfast.clients.sql import SqlClient
-from holdfast.scenario.platform.store_abilities import ConnectionLimit
+from holdfast.plugin.store import ConnectionLimit, SqlClient
 
 _TIMEOUT_S = 5.0
 # Every role sees the database and the role of all sessions, but only a privileged one sees their type.

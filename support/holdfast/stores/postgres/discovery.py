@@ -7,17 +7,29 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
-from holdfast.base.explanation import Complaint
-from holdfast.base.inferred import mark_inferred
-from holdfast.discovery.addresses import Address
-from holdfast.discovery.endpoints import Mentions, as_name_list, follows_a_label, services_for_writes, with_endpoints
-from holdfast.discovery.external_stores import NO_LOGIN, stores_outside
-from holdfast.discovery.namespace import Namespace
-from holdfast.discovery.proxies import Proxy, find_proxies
-from holdfast.discovery.workload import DeclaredWorkload, DiscoveredComponent, merge_workloads, most_related, port_of
-from holdfast.findings.finding import Finding
-from holdfast.findings.guesses import MANIFESTS, as_guess
-from holdfast.kube import Json
+from holdfast.plugin.discovery import (
+    NO_LOGIN,
+    Address,
+    Complaint,
+    DeclaredWorkload,
+    DiscoveredComponent,
+    Finding,
+    Json,
+    Mentions,
+    Namespace,
+    Proxy,
+    as_guess,
+    as_name_list,
+    find_proxies,
+    follows_a_label,
+    merge_workloads,
+    most_related,
+    port_of,
+    services_for_writes,
+    stores_outside,
+    with_endpoints,
+)
+from holdfast.plugin.store import mark_inferred
 from holdfast.stores.postgres import auto_failover, changes, hints, host_lists, rules
 from holdfast.stores.postgres.manager import MANAGERS
 
@@ -162,7 +174,7 @@ def _draft_generic(workload: DeclaredWorkload, server: Json, *, fixed_primary: b
     if fixed_primary:
         mode = "synchronous" if hints.SYNCHRONOUS.search(text) else "asynchronous"
         noun = "replicas" if workload.size > 2 else "replica"
-        topology = mark_inferred(f"a primary with {workload.size - 1} {mode} {noun} and no failover", MANIFESTS)
+        topology = mark_inferred(f"a primary with {workload.size - 1} {mode} {noun} and no failover", "the manifests")
         return build_draft(workload, server, topology, entry, risks)
     undetected = ["how its members replicate; if it has a failover manager, add `failover_by: <name>`"]
     return build_draft(

@@ -6,12 +6,17 @@ from dataclasses import dataclass, field
 
 from hamcrest import equal_to
 
-from holdfast.faults import effects
-from holdfast.faults.base import NothingToRevert
-from holdfast.faults.processes import ContainerRef, ExecFault
-from holdfast.faults.proof import FaultFailed, wait_for_evidence
-from holdfast.faults.spec import EXEC_IN_PODS, FaultSpec
-from holdfast.kube.client import Cluster
+from holdfast.plugin.faults import (
+    EXEC_IN_PODS,
+    Cluster,
+    ContainerRef,
+    ExecFault,
+    FaultFailed,
+    FaultSpec,
+    NothingToRevert,
+    effects,
+    wait_for_evidence,
+)
 
 _COMMAND_TIMEOUT_S = 10.0  # the server responds on its Unix socket in milliseconds
 _CLIENT = "rows-of-its-own"

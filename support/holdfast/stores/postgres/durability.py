@@ -4,14 +4,10 @@ from __future__ import annotations
 
 import contextlib
 import re
-from collections.abc import Callable, Iterable, Iterator, Sequence
-from typing import Protocol
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from typing import Any, Protocol
 
-from holdfast.base.errors import AccessDenied
-from holdfast.clients.sql import Row, SqlClient, SqlError
-from holdfast.failover.access import access_denied
-from holdfast.findings.finding import Finding, PromiseIds
-from holdfast.profiles.model import Account
+from holdfast.plugin.store import AccessDenied, Account, Finding, SqlClient, SqlError, access_denied
 from holdfast.stores.postgres import authentication, rules
 from holdfast.stores.postgres.rules import Setting
 
@@ -149,7 +145,7 @@ def read_settings(sql: SqlClient, host: str, server: str = "the server") -> list
     return settings
 
 
-def _alter_target(row: Row) -> str:
+def _alter_target(row: Mapping[str, Any]) -> str:
     """Return the target of the ALTER statement that changes this row's setting, such as `ROLE "app"`."""
     role, database = ('"' + str(row[key]).replace('"', '""') + '"' for key in ("role", "db"))
     if row["role"]:
@@ -157,7 +153,7 @@ def _alter_target(row: Row) -> str:
     return f"DATABASE {database}" if row["db"] else "ROLE ALL"
 
 
-def _describe_scope(row: Row) -> str:
+def _describe_scope(row: Mapping[str, Any]) -> str:
     """Describe the role or database to which this row's setting applies."""
     if row["role"]:
         return f"the role {row['role']}" + (f" in the database {row['db']}" if row["db"] else "")
@@ -187,7 +183,7 @@ def resolve_hidden_setting(hidden: Setting, sql: SqlClient, host: str, other_cli
 
 
 def find_unlogged_tables(
-    client_for: Callable[[str], SqlClient], host: str, databases: Sequence[str], promises: PromiseIds = ()
+    client_for: Callable[[str], SqlClient], host: str, databases: Sequence[str], promises: Sequence[str] = ()
 ) -> Iterator[Finding]:
     """Yield a finding for each database with unlogged tables. Skip databases that pg_hba.conf denies access to."""
     for database in databases:

@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-from holdfast.clients.sql import SqlError
-from holdfast.failover.primary_service import PrimaryService
-from holdfast.profiles.endpoints import WriteEndpoint
+from holdfast.plugin.store import PrimaryService, SqlError, WriteEndpoint
 from holdfast.stores.postgres import authentication
 from holdfast.stores.postgres.cluster import Postgres
 

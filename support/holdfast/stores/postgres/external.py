@@ -7,24 +7,35 @@ from dataclasses import dataclass, replace
 from functools import cached_property, partial
 from types import MappingProxyType
 
-from holdfast.base.errors import Unknown, unsafe_target
-from holdfast.base.explanation import Complaint, Explanation
-from holdfast.base.waiting import Deadline
-from holdfast.clients.sql import SqlError
-from holdfast.failover.access import collect_all_problems
-from holdfast.failover.external.store import QUERY_TIMEOUT_S, Identity, NoAnswer, OutsideStore
-from holdfast.findings.change import Change
-from holdfast.findings.finding import Finding, Stops
-from holdfast.observer.plan import MAX_PROBE_RUN_S, ProbePlan
-from holdfast.scenario.platform.store_abilities import ReportsOtherRisks
-from holdfast.scenario.traffic import DIRECT, Traffic, Writers, new_ledger
-from holdfast.scenario.traffic.spec import WritersSpec
+from holdfast.plugin.store import (
+    DIRECT,
+    MAX_PROBE_RUN_S,
+    Change,
+    Complaint,
+    Deadline,
+    Explanation,
+    Finding,
+    Identity,
+    NoAnswer,
+    OutsideStore,
+    ProbePlan,
+    ReportsOtherRisks,
+    SqlError,
+    Stops,
+    StoredRow,
+    Traffic,
+    Unknown,
+    Writers,
+    WritersSpec,
+    collect_all_problems,
+    new_ledger,
+    unsafe_target,
+)
 from holdfast.stores.postgres import authentication, durability, ledger, slots, writer
 from holdfast.stores.postgres.accounts import SLOW_RATE, PostgresBase
 from holdfast.stores.postgres.restore import drill
 from holdfast.stores.postgres.section import PostgresSection
 from holdfast.stores.postgres.table import TIMELINE
-from holdfast.verdicts.ledger import StoredRow
 
 # Behind a proxy all servers may have the same address, so a server's name includes its start time.
 _SERVER_NAME_SQL = """(coalesce(host(inet_server_addr()), 'the server') || ' (started '
@@ -35,6 +46,7 @@ _IDENTITY_SQL = f"""/*NO LOAD BALANCE*/ SELECT {_SERVER_NAME_SQL} AS server, ran
   NOT pg_is_in_recovery() AND current_setting('transaction_read_only') = 'off' AS takes_writes,
   CASE WHEN NOT pg_is_in_recovery() THEN {{timeline}} END AS timeline"""
 # Aurora does not support these WAL functions. Check first, because a failed query logs an ERROR on the server.
+_QUERY_TIMEOUT_S = 5.0  # for one query on a new connection, including DNS and TLS
 _CAN_READ_TIMELINE = """
 SELECT to_regproc('aurora_version') IS NULL AND has_function_privilege('pg_current_wal_lsn()', 'EXECUTE')
   AND has_function_privilege('pg_walfile_name(pg_lsn)', 'EXECUTE')
@@ -83,7 +95,7 @@ class ExternalPostgres(PostgresBase, OutsideStore, ReportsOtherRisks):
     @cached_property
     def _timeline_sql(self) -> str:
         """The SQL expression for the server's timeline. It yields an empty string if the server cannot report one."""
-        can_read = self.writer_sql.value(self.leader_address, _CAN_READ_TIMELINE, within=QUERY_TIMEOUT_S)
+        can_read = self.writer_sql.value(self.leader_address, _CAN_READ_TIMELINE, within=_QUERY_TIMEOUT_S)
         return TIMELINE if can_read else _NO_TIMELINE
 
     def try_out(self) -> list[str]:
@@ -136,7 +148,7 @@ class ExternalPostgres(PostgresBase, OutsideStore, ReportsOtherRisks):
     def start_writers(self) -> Traffic:
         """Insert rows into holdfast's own table, each on a new connection."""
         system, ledger_id, table = self.system, new_ledger(self.system), self.ledger_table
-        if problems := self.unsettled(Deadline(QUERY_TIMEOUT_S)):
+        if problems := self.unsettled(Deadline(_QUERY_TIMEOUT_S)):
             raise Unknown(f"{problems[0]}, so nothing was written")
         self._require_no_other_run()
         self.require_unused_test_table()

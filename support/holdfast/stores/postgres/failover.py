@@ -7,23 +7,26 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
 
-from holdfast.base.explanation import Complaint
-from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
-from holdfast.failover.failover import Failover, FailoverEvent
-from holdfast.scenario.guards.safety import MEMBER_QUERY_TIMEOUT_S
-from holdfast.scenario.judging.blame import record_causes
-from holdfast.scenario.judging.judgement import MeasuredEndpoint, ReportRow
-from holdfast.scenario.traffic import DIRECT
+from holdfast.plugin.store import (
+    DIRECT,
+    MEMBER_QUERY_TIMEOUT_S,
+    SYSTEM_CLOCK,
+    Complaint,
+    Deadline,
+    Downtime,
+    Failover,
+    MeasuredEndpoint,
+    Measurement,
+    RecoveryBudget,
+    record_causes,
+)
+from holdfast.plugin.traffic import Attempt
 from holdfast.stores.postgres import budgets, leadership
 from holdfast.stores.postgres.cluster import postgres_of
 from holdfast.stores.postgres.leadership import HistoryEntry, PrimaryChange
 from holdfast.stores.postgres.rules import ASYNCHRONOUS
 from holdfast.stores.postgres.settings import FailoverSettings
 from holdfast.stores.postgres.view import ClusterView, synchronous_replica_names
-from holdfast.verdicts.attempts import Attempt
-from holdfast.verdicts.downtime import Downtime
-from holdfast.verdicts.recovery_budget import RecoveryBudget
-from holdfast.verdicts.verdict import Measurement
 
 _MIN_DIRECT_WRITES = 80  # confirmed direct writes: 80 % of those in 20 s, at 5 a second
 
@@ -43,7 +46,7 @@ class PostgresFailover(Failover):
         """The primary's timeline before the fault."""
         return self.before.timeline
 
-    def budget(self, event: FailoverEvent) -> RecoveryBudget:
+    def budget(self, event: str) -> RecoveryBudget:
         """Return the recovery time that the settings of the manager and the server allow after this event."""
         database = postgres_of(self.system)
         if event == "lost replica":
@@ -141,7 +144,7 @@ class PostgresFailover(Failover):
             )
         return causes
 
-    def figures(self, limit: float) -> Sequence[ReportRow]:
+    def figures(self, limit: float) -> Sequence[tuple[str, str]]:
         """Return the report's rows about the primary before and after the fault, and about the settings."""
         del limit
         primary_before = ("primary before", f"{self.leader.name} on timeline {self.before.timeline}")

@@ -6,26 +6,29 @@ import secrets
 from collections.abc import Sequence
 from typing import cast
 
-from holdfast.base.errors import Skipped, Unknown
-from holdfast.failover.api_outage import cut_off_from_api
-from holdfast.failover.application_partition import cut_off_application
-from holdfast.failover.failover import Failover, prepare_failover
-from holdfast.failover.failures import await_successor
-from holdfast.faults import means
-from holdfast.faults.means import Means
-from holdfast.faults.processes import ProcessesFrozen, why_cannot_freeze
-from holdfast.profiles.stores import DATABASE
-from holdfast.scenario.injection import hits
-from holdfast.scenario.injection.hits import Hit, Whom, store
-from holdfast.scenario.injection.injector import injector
-from holdfast.scenario.injection.victim import Victim, incident_action, stored_action
-from holdfast.scenario.platform.workloads import Pod
-from holdfast.scenario.world import World
+from holdfast.plugin.faults import (
+    Hit,
+    Means,
+    ProcessesFrozen,
+    ScenarioFaults,
+    Victim,
+    Whom,
+    cut_off_application,
+    cut_off_from_api,
+    incident_action,
+    means,
+    prepare_failover,
+    store,
+    stored_action,
+    why_cannot_freeze,
+)
+from holdfast.plugin.store import Failover, Pod, Skipped, Unknown, World
 from holdfast.stores.postgres.cluster import postgres_of
 from holdfast.stores.postgres.divergence import DatabaseDiverged
 from holdfast.stores.postgres.failover import PostgresFailover
 from holdfast.stores.postgres.rejoin import Divergence
 
+_NOUN = "database"
 _DIVERGING_ROWS = 10  # rows written only to a former primary; more than one, to rule out a coincidence
 
 
@@ -41,7 +44,7 @@ def freeze_failover_manager(world: World, seconds: float) -> Failover:
         )
         if reason:
             raise Skipped(f"the node agent can freeze only whole containers, and {reason}")
-    incident = cast(PostgresFailover, prepare_failover(world, DATABASE))
+    incident = cast(PostgresFailover, prepare_failover(world, _NOUN))
     incident.shows_late = True
     incident.missing = "lost after the supervisor froze"
     place = world.installation.database.place(incident.leader)
@@ -51,7 +54,7 @@ def freeze_failover_manager(world: World, seconds: float) -> Failover:
 
 def partition_application(world: World, seconds: float) -> Failover:
     """Partition every application pod from every database member."""
-    return cut_off_application(world, DATABASE, seconds, _disconnect_command, "sql")
+    return cut_off_application(world, _NOUN, seconds, _disconnect_command, "sql")
 
 
 def _disconnect_command(pods: Sequence[Pod]) -> list[str]:
@@ -66,29 +69,31 @@ def cut_members_off_from_api(world: World, seconds: float) -> Failover:
     manager = database.manager if database.entry.failover else None
     read_renewal = getattr(manager, "renewal", str)
     find_risks = getattr(manager, "api_outage_risks", list)
-    return cut_off_from_api(world, DATABASE, seconds, read_renewal, find_risks)
+    return cut_off_from_api(world, _NOUN, seconds, read_renewal, find_risks)
 
 
 def write_to_former_primary(world: World) -> Divergence:
     """Wait for a new primary, and then write rows to the former one. Raise Broken if no replica is promoted."""
     incident, database = Failover.of(world), postgres_of(world.installation)
-    await_successor(incident)
+    incident.await_successor()
     ledger = f"hf:{world.installation.run}:own-way-{secrets.token_hex(3)}"  # the suffix keeps scenarios apart
     fault = DatabaseDiverged(
         database.place(incident.leader), database.account.database, database.table, ledger, _DIVERGING_ROWS
     )
-    injector(world).inject_once(fault, [incident.leader], [incident.traffic.run], alongside=True)
+    ScenarioFaults(world).inject_once(fault, [incident.leader], alongside=True, markers=[incident.traffic.run])
     return Divergence(incident.leader.name, ledger, _DIVERGING_ROWS)
 
 
 _MANAGER_FROZEN = incident_action(freeze_failover_manager).hitting(
-    Hit(means.FREEZE_MANAGER, Whom.PRIMARY, store(DATABASE))
+    Hit(means.FREEZE_MANAGER, Whom.PRIMARY, store(_NOUN))
 )
 _DIVERGED = stored_action(write_to_former_primary).hitting(
-    Hit(Means.of(DatabaseDiverged.spec), Whom.FORMER, store(DATABASE))
+    Hit(Means.of(DatabaseDiverged.spec), Whom.FORMER, store(_NOUN))
 )
-_PARTITIONED = incident_action(partition_application).hitting(Hit(means.PARTITION, Whom.ALL, hits.application))
-_WITHOUT_API = incident_action(cut_members_off_from_api).hitting(Hit(means.DROP, Whom.ALL, store(DATABASE)))
+_PARTITIONED = incident_action(partition_application).hitting(
+    Hit(means.PARTITION, Whom.ALL, lambda system: [system.application])
+)
+_WITHOUT_API = incident_action(cut_members_off_from_api).hitting(Hit(means.DROP, Whom.ALL, store(_NOUN)))
 VICTIMS = [
     Victim("Patroni on the primary database", troubles={"hangs": _MANAGER_FROZEN}),
     Victim("the former primary", {"stores unconfirmed writes": _DIVERGED}),

@@ -2,15 +2,16 @@
 
 from __future__ import annotations
 
-from holdfast.base.errors import AccessDenied
-from holdfast.base.explanation import Explanation
-from holdfast.clients.sql import HOST_TIMEOUT_S
-from holdfast.discovery.profile_findings import discover_store
-from holdfast.discovery.workload import DeclaredWorkload
-from holdfast.facts.caveats import attach_caveat
-from holdfast.failover.base_store import BaseStore
-from holdfast.failover.primary_service import ServiceBackends
-from holdfast.profiles.endpoints import EndpointsSection
+from holdfast.plugin.discovery import DeclaredWorkload
+from holdfast.plugin.store import (
+    AccessDenied,
+    BaseStore,
+    EndpointsSection,
+    Explanation,
+    ServiceBackends,
+    SqlClient,
+    attach_caveat,
+)
 
 DRAFT_COMMENT = "no Service follows the primary; check that clients list these, with target_session_attrs=read-write"
 _HEADLESS_LABEL = "service.kubernetes.io/headless"  # Kubernetes sets it on the Endpoints of a headless Service
@@ -45,7 +46,7 @@ def require_write_endpoint(database: BaseStore, service: str, backends: ServiceB
     labels = backends.endpoints["metadata"].get("labels") or {}
     if backends.proxied or len(backends.addresses) < 2 or _HEADLESS_LABEL not in labels:
         return
-    draft = discover_store(database.namespace_objects, "postgres", database.entry)
+    draft = database.discovered()
     for endpoint in draft.ways if draft else ():
         if "," in endpoint:
             raise AccessDenied(
@@ -67,6 +68,6 @@ def report_assumed_timeout(entry: EndpointsSection) -> None:
     """Note in the report which `connect_timeout` the writers use for a host list: the application's is not known."""
     if any(endpoint.is_host_list for endpoint in entry.ways):
         attach_caveat(
-            f"holdfast wrote through the host list with connect_timeout={HOST_TIMEOUT_S:g}. "
+            f"holdfast wrote through the host list with connect_timeout={SqlClient.HOST_TIMEOUT_S:g}. "
             "Set one in your applications too: without it, libpq keeps waiting for a host that hangs."
         )

@@ -5,17 +5,24 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from functools import partial
 
-from holdfast.base.errors import Unknown
-from holdfast.base.explanation import Complaint
-from holdfast.base.waiting import Deadline
-from holdfast.failover.access import collect_all_problems
-from holdfast.failover.store import Kind
-from holdfast.scenario.guards.safety import MEMBER_QUERY_TIMEOUT_S
-from holdfast.scenario.injection.injector import recovery_tracker_of
-from holdfast.scenario.platform.store_abilities import ReadsMembers, RemovesTestData, ReportsOtherRisks, WritesToMember
-from holdfast.scenario.platform.workloads import Pod
-from holdfast.scenario.traffic import DIRECT, MINORITY, Traffic
-from holdfast.scenario.world import World
+from holdfast.plugin.store import (
+    DIRECT,
+    MEMBER_QUERY_TIMEOUT_S,
+    MINORITY,
+    Complaint,
+    Deadline,
+    Kind,
+    Pod,
+    ReadsMembers,
+    RemovesTestData,
+    ReportsOtherRisks,
+    StoredRow,
+    Traffic,
+    Unknown,
+    World,
+    WritesToMember,
+    collect_all_problems,
+)
 from holdfast.stores.postgres import (
     backup,
     discovery,
@@ -33,7 +40,6 @@ from holdfast.stores.postgres.failover import PostgresFailover
 from holdfast.stores.postgres.restore import drill
 from holdfast.stores.postgres.section import MANAGERS, PostgresSection
 from holdfast.stores.postgres.view import follow_one_leader
-from holdfast.verdicts.ledger import StoredRow
 
 
 class PostgresStore(Postgres, ReadsMembers, RemovesTestData, ReportsOtherRisks, WritesToMember):
@@ -84,7 +90,7 @@ class PostgresStore(Postgres, ReadsMembers, RemovesTestData, ReportsOtherRisks, 
         wal_position = str(self.sql.value(leader.ip, ledger.CURRENT_LSN_SQL))
         timeline = ledger.timeline_of(self, leader)
         for replica in replicas:
-            timeout_s = recovery_tracker_of(world).shorten_timeout(ledger.CATCH_UP_S)
+            timeout_s = self.recovery_timeout(world, ledger.CATCH_UP_S)
             ledger.await_replay(self, replica, wal_position, timeout_s, timeline)
 
     def incident(self, world: World) -> PostgresFailover:

@@ -5,8 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from holdfast.base.explanation import Complaint
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
+from holdfast.plugin.store import Complaint, ComplaintMatcher, without_complaints
 
 
 @dataclass(frozen=True, slots=True)

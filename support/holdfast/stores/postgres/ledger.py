@@ -2,16 +2,25 @@
 
 from __future__ import annotations
 
-from holdfast.base.errors import Unknown
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import Deadline, eventually
-from holdfast.clients.sql import Row, SqlClient, SqlError
-from holdfast.facts.folders import is_watch_run
-from holdfast.scenario.platform.workloads import Pod
-from holdfast.scenario.traffic import Traffic
+from collections.abc import Mapping
+from typing import Any
+
+from holdfast.plugin.store import (
+    ComplaintMatcher,
+    Deadline,
+    Pod,
+    SqlClient,
+    SqlError,
+    StoredRow,
+    Traffic,
+    Unknown,
+    eventually,
+    is_watch_run,
+    row_of_table,
+    without_complaints,
+)
 from holdfast.stores.postgres.cluster import Postgres
 from holdfast.stores.postgres.members import MEMBER_STATE_SQL
-from holdfast.verdicts.ledger import StoredRow, row_of_table
 
 _READ_TIMEOUT_S = 15.0  # enough for a few thousand rows on a busy node
 CATCH_UP_S = 30.0  # how long a replica may take to reach the primary's WAL position
@@ -36,7 +45,7 @@ def read_writer_rows(sql: SqlClient, host: str, table: str, ledger: str) -> list
     ]
 
 
-def _to_stored_row(ledger: str, row: Row) -> StoredRow:
+def _to_stored_row(ledger: str, row: Mapping[str, Any]) -> StoredRow:
     return row_of_table(ledger, str(row["client"]), int(row["seq"]), str(row["payload"]), str(row["checksum"]))
 
 

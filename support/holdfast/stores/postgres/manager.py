@@ -6,15 +6,9 @@ from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any, Protocol, cast
 
-from holdfast.base.plugins import Plugins
-from holdfast.discovery.namespace import Namespace
-from holdfast.discovery.workload import DeclaredWorkload, DiscoveredComponent
-from holdfast.failover.store import Store
-from holdfast.faults.base import Fault
-from holdfast.faults.scripts import Processes
-from holdfast.kube import Json
-from holdfast.scenario.platform.installation import ClientTimeouts
-from holdfast.scenario.platform.workloads import Pod
+from holdfast.plugin.discovery import DeclaredWorkload, DiscoveredComponent, Json, Namespace
+from holdfast.plugin.faults import Fault, Processes
+from holdfast.plugin.store import ClientTimeouts, Plugins, Pod, Store
 from holdfast.stores.postgres import section as sections
 from holdfast.stores.postgres.section import ManagerSection
 from holdfast.stores.postgres.settings import FailoverSettings

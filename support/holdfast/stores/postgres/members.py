@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
+from typing import Any
 
-from holdfast.clients.sql import Row
-from holdfast.scenario.platform.workloads import Pod
+from holdfast.plugin.store import Pod
 
 # The start time identifies a server, even through a proxy.
 START_TIME_SQL = "extract(epoch FROM pg_postmaster_start_time())::text"
@@ -27,7 +27,7 @@ FROM pg_stat_replication
 """
 
 
-def with_pod_names(rows: Sequence[Row], replicas: Sequence[Pod]) -> list[Row]:
+def with_pod_names(rows: Sequence[Mapping[str, Any]], replicas: Sequence[Pod]) -> list[Mapping[str, Any]]:
     """Return the rows of pg_stat_replication, with each `name` replaced by the name of the replica's pod.
 
     Replicas often share one application_name, and are then matched by IP address. Behind a service mesh they connect

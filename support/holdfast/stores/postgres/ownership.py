@@ -3,7 +3,7 @@
 They are SQL because the observer runs them after a run has died, and so that check and removal share a transaction.
 """
 
-from holdfast.base.ownership import COMMENT
+from holdfast.plugin.ownership import COMMENT
 
 # Not to_regclass, which raises an error if the account may not use the schema.
 _TABLE = "(SELECT oid FROM pg_class WHERE relname = 'ledger' AND relnamespace = to_regnamespace('holdfast'))"

@@ -5,14 +5,19 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
-from holdfast.base.errors import Unknown
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, throughout
-from holdfast.clients.sql import SqlError
-from holdfast.failover.failover import Failover
-from holdfast.scenario.guards.safety import MEMBER_QUERY_TIMEOUT_S
-from holdfast.scenario.injection.injector import injector
-from holdfast.scenario.world import World
+from holdfast.plugin.faults import ScenarioFaults
+from holdfast.plugin.store import (
+    MEMBER_QUERY_TIMEOUT_S,
+    SYSTEM_CLOCK,
+    ComplaintMatcher,
+    Deadline,
+    Failover,
+    SqlError,
+    Unknown,
+    World,
+    throughout,
+    without_complaints,
+)
 from holdfast.stores.postgres.cluster import Postgres, postgres_of
 from holdfast.stores.postgres.view import ClusterView, PostgresMember, agrees_on_one_leader
 
@@ -43,7 +48,7 @@ def read_sync_replica_state(incident: Failover, deadline: Deadline) -> SyncRepli
     view = postgres_of(incident.system).view(deadline)
     synchronous_names = [str(row["name"]) for row in view.replication if row["sync_state"] in ("sync", "quorum")]
     fault_ends_at = incident.traffic.run.to_suite_time(incident.injected_at) + incident.injection.fault.seconds
-    frozen = incident.injection in injector(incident.world).active_injections and SYSTEM_CLOCK.now() < fault_ends_at
+    frozen = incident.injection in ScenarioFaults(incident.world).active() and SYSTEM_CLOCK.now() < fault_ends_at
     return SyncReplicaState(incident.remaining.name, view.sync_follower, ", ".join(synchronous_names), frozen)
 
 

@@ -5,15 +5,18 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from holdfast.base.errors import Unknown
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.clients.sql import SqlClient, SqlError
-from holdfast.scenario.guards.safety import require_test_data_allowed
-from holdfast.scenario.platform.installation import Installation
-from holdfast.scenario.platform.workloads import Pod
-from holdfast.scenario.world import World
+from holdfast.plugin.store import (
+    ComplaintMatcher,
+    Installation,
+    Pod,
+    SqlClient,
+    SqlError,
+    Unknown,
+    World,
+    without_complaints,
+)
+from holdfast.plugin.traffic import Attempt
 from holdfast.stores.postgres.cluster import postgres_of
-from holdfast.verdicts.attempts import Attempt
 
 _READ_ONLY = "25006"  # SQLSTATE read_only_sql_transaction
 _NO_TABLE = "42P01"  # SQLSTATE undefined_table
@@ -42,7 +45,7 @@ class WriteAttempts:
 
 def try_to_write_to_followers(system: Installation) -> WriteAttempts:
     """Try one write to the test table directly on each replica, and return the results."""
-    require_test_data_allowed(postgres_of(system))
+    postgres_of(system).require_may_write(needs_space=False)
     client: SqlClient = system.direct_sql
     ledger, write = f"hf:{system.run}:refusal", _WRITE.format(table=postgres_of(system).table)
 

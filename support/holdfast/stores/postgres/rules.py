@@ -13,16 +13,9 @@ from dataclasses import dataclass, field
 from functools import partial
 from typing import Any
 
-from holdfast.discovery.workload import DeclaredWorkload
-from holdfast.failover.base_store import BaseStore
-from holdfast.findings import rules as general
-from holdfast.findings.change import Change
-from holdfast.findings.finding import Finding, PromiseIds, Rule, Stops
-from holdfast.findings.rules import COPY_FIRST
-from holdfast.findings.scope import PromisesAtRisk
-from holdfast.kube import Json
-from holdfast.kube.quantities import amount
-from holdfast.scenario.platform.workloads import Pod
+from holdfast.plugin.discovery import Change, DeclaredWorkload, Finding, Json, PromisesAtRisk, Rule, Stops, amount
+from holdfast.plugin.discovery import rules as general
+from holdfast.plugin.store import BaseStore, Pod
 from holdfast.stores.postgres.changes import FixesByRule, ParameterSetter, alter_system, psql
 
 # --- The general findings, with PostgreSQL's promises ---
@@ -110,7 +103,7 @@ class Setting:
 
 
 def detect_early_commits(
-    settings: Iterable[Setting], primary: str, promises: PromiseIds, *, replicated: bool
+    settings: Iterable[Setting], primary: str, promises: Sequence[str], *, replicated: bool
 ) -> Iterator[Finding]:
     """Yield a finding for each live setting that confirms a commit before it is safely on disk."""
     for setting in settings:
@@ -119,14 +112,14 @@ def detect_early_commits(
             yield EARLY_COMMIT.found(risk, promises).of(pod=primary, sql=statement)
 
 
-def detect_unsafe_files(settings: Iterable[Setting], promises: PromiseIds, *, replicated: bool) -> Iterator[Finding]:
+def detect_unsafe_files(settings: Iterable[Setting], promises: Sequence[str], *, replicated: bool) -> Iterator[Finding]:
     """Yield a finding for each value in the configuration files that could lose writes after the next restart."""
     for setting in settings:
         if risk := setting.risk(replicated=replicated):
             yield UNSAFE_AT_START.found(f"after a restart {risk}", promises)
 
 
-def detect_unsafe_manifests(workload: DeclaredWorkload, server: Json, promises: PromiseIds) -> Iterator[Finding]:
+def detect_unsafe_manifests(workload: DeclaredWorkload, server: Json, promises: Sequence[str]) -> Iterator[Finding]:
     """Yield a finding if the container's mounted files or arguments turn off `fsync` or `synchronous_commit`."""
     sources = workload.sources(server)
     in_files = re.findall(rf"(?mi)^\s*{_DURABILITY_SETTING}", sources.files())
@@ -160,7 +153,7 @@ NO_VOLUME = Rule(
     "postgres-not-on-volume",
     summary="without failover, `PGDATA` is on no PersistentVolumeClaim; in a website's scenario, only if it is on no "
     "volume at all",
-    fix=f"{COPY_FIRST} Put `PGDATA` on a PersistentVolumeClaim.",
+    fix=f"{general.COPY_FIRST} Put `PGDATA` on a PersistentVolumeClaim.",
     promises=("PG-111",),
     stops=Stops.PRIMARY,
     chart_values={
@@ -181,7 +174,7 @@ def detect_missing_volume(store: BaseStore, primary: Pod) -> list[Finding]:
     return [NO_VOLUME.found(problem) for problem in store.ephemeral_data_risks([primary])]
 
 
-def detect_unlogged_tables(database: str, tables: Sequence[str], promises: PromiseIds) -> Iterator[Finding]:
+def detect_unlogged_tables(database: str, tables: Sequence[str], promises: Sequence[str]) -> Iterator[Finding]:
     """Report the unlogged tables of one database, which no replica has."""
     if not tables:
         return

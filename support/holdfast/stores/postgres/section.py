@@ -3,19 +3,26 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from typing import TYPE_CHECKING, Any, ClassVar, Protocol, Self
+from typing import TYPE_CHECKING, ClassVar, Protocol, Self
 
 from pydantic import Field, field_validator, model_validator
 
-from holdfast.base.plugins import Plugins
-from holdfast.profiles.endpoints import EndpointsSection, WriteEndpoint
-from holdfast.profiles.model import Account
-from holdfast.profiles.section import LazySection, Section, with_keys
-from holdfast.profiles.stores import Rules
-from holdfast.profiles.tls import ClientTls, section_from_boolean
-from holdfast.profiles.values import Credential, Name, NameOrEmpty, SecretKeyOrEmpty
-from holdfast.profiles.workload import OperatorResource
-from holdfast.stores.postgres.restore.section import Restore
+from holdfast.plugin.store import (
+    Account,
+    ClientTls,
+    Credential,
+    EndpointsSection,
+    Name,
+    NameOrEmpty,
+    OperatorResource,
+    Plugins,
+    SecretKeyOrEmpty,
+    Section,
+    WriteEndpoint,
+    section_from_boolean,
+    with_plugin_keys,
+)
+from holdfast.stores.postgres.restore.section import RbacRules, Restore
 
 
 class DatabaseAccount(Account):
@@ -67,7 +74,7 @@ class ManagerSection(Section):
         """Return the default name of the Service that routes to the primary of the database `name`."""
         return name
 
-    def rbac(self) -> Rules:
+    def rbac(self) -> RbacRules:
         """Return the RBAC permissions that holdfast needs to work with this manager."""
         return {}
 
@@ -83,17 +90,15 @@ MANAGERS: Plugins[_SectionKind] = Plugins(
 )
 
 
-def _manager_field(key: str) -> Any:
-    """Return the pydantic type and field for a failover manager's optional key in the profile."""
-    section = LazySection.of(lambda: MANAGERS[key].section)
-    description = "a failover manager. Set at most one manager. Without any, no failover is promised"
-    return section | None, Field(None, description=description)
-
-
 if TYPE_CHECKING:
     _Managed = EndpointsSection
 else:
-    _Managed = with_keys("Managed", EndpointsSection, {key: _manager_field(key) for key in MANAGERS})
+    _Managed = with_plugin_keys(
+        "Managed",
+        EndpointsSection,
+        MANAGERS,
+        "a failover manager. Set at most one manager. Without any, no failover is promised",
+    )
 
 
 class PostgresSection(_Managed):
@@ -218,9 +223,9 @@ class PostgresSection(_Managed):
         """Return the namespace for restored copies, mapped to the custom resource kinds that are created there."""
         return {self.restore.namespace: self.restore.method_section.kinds()} if self.restore else {}
 
-    def rbac(self) -> list[Rules]:
+    def rbac(self) -> list[RbacRules]:
         """Return the RBAC permissions for the backup CronJob, the restore method and the failover manager."""
-        permissions: list[Rules] = []
+        permissions: list[RbacRules] = []
         if self.backup:
             permissions.append({"look": {"get": ["cronjobs"]}})
         if self.restore:

@@ -6,10 +6,8 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from holdfast.base.explanation import Complaint
-from holdfast.scenario.platform.installation import ClientTimeouts
+from holdfast.plugin.store import NOT_DERIVED, ClientTimeouts, Complaint, RecoveryBudget
 from holdfast.stores.postgres import budgets
-from holdfast.verdicts.recovery_budget import NOT_DERIVED, RecoveryBudget
 
 Figure = tuple[str, str]  # name and value
 SYNCHRONOUS_MODE = "synchronous_mode"  # every manager's settings have this key, and `pause`

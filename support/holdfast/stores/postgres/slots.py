@@ -6,15 +6,18 @@ import contextlib
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 
-from holdfast.base.errors import Unknown
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.clients.sql import SqlClient, SqlError
-from holdfast.facts.caveats import attach_caveat
-from holdfast.findings.finding import Finding
-from holdfast.kube.quantities import amount
-from holdfast.kube.workloads import claims_of, mount_containing
-from holdfast.scenario.platform.mounts import mount_point
-from holdfast.scenario.platform.workloads import Pod
+from holdfast.plugin.discovery import amount
+from holdfast.plugin.kube import claims_of, mount_containing, mount_point
+from holdfast.plugin.store import (
+    ComplaintMatcher,
+    Finding,
+    Pod,
+    SqlClient,
+    SqlError,
+    Unknown,
+    attach_caveat,
+    without_complaints,
+)
 from holdfast.stores.postgres import rules
 from holdfast.stores.postgres.accounts import PostgresBase
 from holdfast.stores.postgres.cluster import Postgres

@@ -10,11 +10,8 @@ from __future__ import annotations
 
 from collections.abc import Collection, Sequence
 
-from holdfast.base.errors import ExitCode, Refusal
-from holdfast.base.ownership import COMMENT, NotOwned
-from holdfast.clients.sql import SqlClient, SqlError
-from holdfast.failover.access import access_denied
-from holdfast.profiles.model import Account
+from holdfast.plugin.ownership import COMMENT, NotOwned
+from holdfast.plugin.store import Account, ExitCode, Refusal, SqlClient, SqlError, access_denied
 from holdfast.stores.postgres import authentication
 from holdfast.stores.postgres.members import START_TIME_SQL
 from holdfast.stores.postgres.ownership import (

@@ -6,10 +6,8 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from typing import ClassVar
 
-from holdfast.base.errors import Unknown
-from holdfast.base.waiting import SYSTEM_CLOCK
-from holdfast.scenario.inspections.results import Inspection, TimedResponses
-from holdfast.scenario.platform.installation import Installation
+from holdfast.plugin.checks import Inspection, TimedResponses
+from holdfast.plugin.store import SYSTEM_CLOCK, Installation, Unknown
 from holdfast.stores.postgres.accounts import PostgresBase
 
 # Lists the required tables that exist, and the number of other users' sessions. For a table with a foreign key to its

@@ -6,9 +6,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.clients.sql import Row
-from holdfast.scenario.platform.workloads import Pod
+from holdfast.plugin.store import ComplaintMatcher, Pod, without_complaints
 from holdfast.stores.postgres.settings import SYNCHRONOUS_MODE, SYNCHRONOUS_MODE_NAME, is_synchronous
 
 _MAX_LAG_BYTES = 1_000_000
@@ -41,7 +39,7 @@ class ClusterView:
     record_leader: str  # the primary according to the failover manager
     primary_ip: str  # the address behind the primary Service
     sync_follower: str  # the synchronous replicas according to the failover manager, or else to the primary
-    replication: Sequence[Row]  # pg_stat_replication on the primary
+    replication: Sequence[Mapping[str, Any]]  # pg_stat_replication on the primary
     settings: Mapping[str, Any] = field(default_factory=dict)
     leader_label: str = "master"
     unsafe_durability: Sequence[str] = ()  # settings by which a write is confirmed before a second member has it
@@ -200,6 +198,6 @@ def _describe_synchronous_setting(view: ClusterView) -> str:
     return f"{view.settings.get(SYNCHRONOUS_MODE_NAME, view.mode_name)} is {value}"
 
 
-def synchronous_replica_names(replication: Sequence[Row]) -> list[str]:
+def synchronous_replica_names(replication: Sequence[Mapping[str, Any]]) -> list[str]:
     """Return the sorted names of the synchronous replicas in the rows of pg_stat_replication."""
     return sorted(str(row["name"]) for row in replication if row["sync_state"] in _SYNCHRONOUS_STATES)

@@ -5,17 +5,25 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 from functools import partial
+from typing import Any
 
-from holdfast.base.waiting import Deadline
-from holdfast.clients.sql import SqlError, host_list_timeout, split_host_port
-from holdfast.failover.writers import EndpointWriters
-from holdfast.kube.quantities import container_limit
-from holdfast.observer.plan import MAX_PROBE_RUN_S, ProbePlan, Spec
-from holdfast.profiles.endpoints import WriteEndpoint
-from holdfast.scenario.guards.safety import MEMBER_QUERY_TIMEOUT_S, require_free_space
-from holdfast.scenario.platform.installation import Installation
-from holdfast.scenario.platform.workloads import Pod
-from holdfast.scenario.traffic import DIRECT, MINORITY, Traffic, new_ledger
+from holdfast.plugin.kube import container_limit
+from holdfast.plugin.store import (
+    DIRECT,
+    MAX_PROBE_RUN_S,
+    MEMBER_QUERY_TIMEOUT_S,
+    MINORITY,
+    Deadline,
+    EndpointWriters,
+    Installation,
+    Pod,
+    ProbePlan,
+    SqlClient,
+    SqlError,
+    Traffic,
+    WriteEndpoint,
+    new_ledger,
+)
 from holdfast.stores.postgres import endpoints, host_lists
 from holdfast.stores.postgres.accounts import SLOW_RATE
 from holdfast.stores.postgres.cluster import Postgres, postgres_of
@@ -52,14 +60,14 @@ class DirectProbeSpec:
     keeps: bool = False  # whether it uses a connection for as long as that works
     server: str = "member"  # the SQL expression that identifies the server which confirmed a write
 
-    def spec(self) -> Spec:
+    def spec(self) -> dict[str, Any]:
         """Return the probe's specification for the observer.
 
         The probe gets its own process, because SCRAM takes milliseconds of CPU that must not delay other probes.
         """
         return {"kind": _PROBE, "own_process": True, **{name: getattr(self, name) for name in self.__slots__}}
 
-    def query_spec(self, statement: str) -> Spec:
+    def query_spec(self, statement: str) -> dict[str, Any]:
         """Return an observer query that runs a statement with this probe's host and account."""
         connection = {name: getattr(self, name) for name in ("host", "port", "user", "password", "database", "tls")}
         return {"kind": "sql", **connection, "statement": statement, "within": _CLEAN_UP_TIMEOUT_S}
@@ -71,7 +79,7 @@ def direct_probe(
     """Return the configuration of a probe that inserts test rows at `host`, each on a new connection."""
     database = postgres_of(system)
     account = database.credentials_for(database.account)
-    address, port = split_host_port(host, database.port)
+    address, port = SqlClient.split_host_port(host, database.port)
     probe = DirectProbeSpec(
         name,
         rate,
@@ -84,7 +92,7 @@ def direct_probe(
         port=port,
         tls=account.tls,
     )
-    return replace(probe, connect_s=host_list_timeout(address) or probe.connect_s)
+    return replace(probe, connect_s=SqlClient.host_list_timeout(address) or probe.connect_s)
 
 
 def write(system: Installation) -> Traffic:
@@ -95,7 +103,7 @@ def write(system: Installation) -> Traffic:
     database.require_access()
     # This raises if an endpoint is blocked or leads to another database. The writers measure any other problem.
     endpoints.check_write_endpoints(database)
-    require_free_space(database)
+    database.require_may_write()
     database.require_unused_test_table()
     # Registered first, so that it runs after the writers have ended and the database has recovered.
     system.clean_up("remove the rows of the writers", lambda: database.ledger_table.remove_ledger(ledger))

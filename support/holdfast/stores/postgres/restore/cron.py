@@ -10,7 +10,7 @@ from datetime import UTC, datetime
 from itertools import pairwise
 from zoneinfo import ZoneInfo, ZoneInfoNotFoundError
 
-from holdfast.base.errors import Unknown
+from holdfast.plugin.store import Unknown
 
 _HOUR_S = 3600
 _TWO_YEARS_S = 2 * 366 * 86400  # long enough for a yearly schedule to run twice

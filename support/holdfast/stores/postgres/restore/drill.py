@@ -8,24 +8,37 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 from datetime import datetime
 from math import inf
+from typing import Literal
 
-from holdfast.base.errors import Broken, ExitCode, Refusal, Unknown
-from holdfast.base.inferred import mark_inferred
-from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
-from holdfast.clients.sql import SqlAccount, SqlClient, SqlError
-from holdfast.facts.attach import attach_measurements
-from holdfast.facts.inferences import attach_inference
-from holdfast.facts.restores import RestoreMeasurement
-from holdfast.failover.external.store import OutsideStore
-from holdfast.faults import means
-from holdfast.faults.copies import RestoredCopyFault, check_restore_namespace
-from holdfast.findings.finding import Finding
-from holdfast.kube import ApiError
-from holdfast.observer.run import ObserverError
-from holdfast.scenario.injection.hits import Hit, Hits, Whom
-from holdfast.scenario.injection.injector import injector
-from holdfast.scenario.traffic import DIRECT, traffic_guard
-from holdfast.scenario.world import World
+from holdfast.plugin.faults import ApiError, Hit, ScenarioFaults, Whom, means
+from holdfast.plugin.restore import (
+    DurationBounds,
+    RestoredCopyFault,
+    RestoreMeasurement,
+    attach_measurements,
+    check_restore_namespace,
+    format_time_span,
+)
+from holdfast.plugin.store import (
+    DIRECT,
+    SYSTEM_CLOCK,
+    Broken,
+    Deadline,
+    ExitCode,
+    Finding,
+    ObserverError,
+    OutsideStore,
+    Refusal,
+    SqlAccount,
+    SqlClient,
+    SqlError,
+    Unknown,
+    World,
+    attach_inference,
+    compare_writes,
+    mark_inferred,
+)
+from holdfast.plugin.traffic import guard_of, start_traffic
 from holdfast.stores.postgres.accounts import PostgresBase
 from holdfast.stores.postgres.cluster import postgres_of
 from holdfast.stores.postgres.restore import rules, wal, writing
@@ -42,8 +55,6 @@ from holdfast.stores.postgres.restore.restore_monitor import RestoreMonitor
 from holdfast.stores.postgres.restore.section import Restore
 from holdfast.stores.postgres.restore.server import DrillServer
 from holdfast.stores.postgres.restore.table_queries import TableStatistics, compare_tables, read_statistics
-from holdfast.verdicts.ledger import compare_writes
-from holdfast.verdicts.restore import DurationBounds, LimitResult, format_time_span
 
 _SAMPLE_INTERVAL_S = 1.0
 _ARCHIVE_POLL_S = 3.0
@@ -67,7 +78,7 @@ def open_restore_method(database: PostgresBase) -> RestoreMethod:
     return RESTORE_METHODS[restore.key].open(database, restore.method_section)
 
 
-def hits(world: World, **_: object) -> Hits:
+def hits(world: World, **_: object) -> list[Hit]:
     """Declare what the restore step affects, for the safety guards: a new copy, and no live pod."""
     if (restore := postgres_of(world.installation).entry.restore) is None:
         return []
@@ -127,7 +138,7 @@ class Drill:
         """Run the preflight checks, write test rows for one backup interval, and store the drill in `world`."""
         database = postgres_of(world.installation)
         restore, method = require_restore_section(database), open_restore_method(database)
-        injector(world)
+        ScenarioFaults(world).prepare()
         database.require_access()
         run_preflight_checks(database)
         cycle = method.cycle()
@@ -135,13 +146,13 @@ class Drill:
         drill = cls(world, database, restore, method, cycle, segment_size)
         live = DrillServer(database.sql, database.leader_address, database.table)
         drill.live_tables = read_statistics(live, database.entry.tables)
-        traffic_guard.start_traffic(world, database.write_slowly(writing.LONGEST_S + _WRITER_GRACE_S))
+        start_traffic(world, database.write_slowly(writing.LONGEST_S + _WRITER_GRACE_S))
         drill._write_until_archived()
         world.things.put(drill)
 
     def _write_until_archived(self) -> None:
         """Keep the writer running until the archive has had time to receive its rows, and sample its progress."""
-        guard = traffic_guard.guard_of(self.world)
+        guard = guard_of(self.world)
         traffic = self.world.traffic
         is_archived = False
         traffic.run.wait_confirmed(
@@ -192,7 +203,7 @@ class Drill:
         This forces neither a backup nor a WAL switch.
         """
         world, traffic = self.world, self.world.traffic
-        traffic_guard.guard_of(world).require_running()
+        guard_of(world).require_running()
         before = traffic.run.mark("pin")
         pin = self.method.pin()
         after = traffic.run.mark("pinned")
@@ -214,7 +225,7 @@ class Drill:
         monitor = RestoreMonitor(
             world, self.method, plan, _copy_fault(self.database, plan), live, sql, into_table=into_table
         )
-        injector(world).inject(monitor.fault, [monitor], [])
+        ScenarioFaults(world).start(monitor.fault, [monitor])
         world.things.put(StartedRestore(self, pin, self._archived_writes(pin), (before, after), pinned_at, monitor))
 
     def _copy_client(self, plan: CopyPlan, live_account: SqlAccount) -> SqlClient:
@@ -272,7 +283,7 @@ class StartedRestore:
             raise self.monitor.timeout_error(duration, self.drill.restore.rto_s)
         restored = self._compare_copy()
         error = restored.judge(limit)
-        verdict: LimitResult
+        verdict: Literal["kept", "broken", "not known"]
         if error is None:
             verdict = "kept"
         elif isinstance(error, Broken):

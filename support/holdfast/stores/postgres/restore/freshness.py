@@ -10,8 +10,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from holdfast.base.inferred import mark_inferred
-from holdfast.verdicts.restore import format_time_span
+from holdfast.plugin.restore import format_time_span
+from holdfast.plugin.store import mark_inferred
 
 COMMIT_DELAY_S = 300.0  # a row is dated when its transaction begins, and a backup has it only after the commit
 _TIME_ZONE_S = 14 * 3600.0  # the largest offset from UTC

@@ -6,10 +6,8 @@ from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from math import inf
 
-from holdfast.base.errors import Broken, Unknown
-from holdfast.base.explanation import Advice, Detail, Explanation
-from holdfast.findings.finding import Finding
-from holdfast.scenario.judging.blame import suggested_fixes
+from holdfast.plugin.restore import DurationBounds, format_time_span
+from holdfast.plugin.store import Advice, Broken, Detail, Explanation, Finding, Unknown, suggested_fixes
 from holdfast.stores.postgres.restore import rules
 from holdfast.stores.postgres.restore.freshness import (
     Shortfall,
@@ -20,7 +18,6 @@ from holdfast.stores.postgres.restore.freshness import (
 from holdfast.stores.postgres.restore.loss import RestoreLoss
 from holdfast.stores.postgres.restore.restore_method import ArchiveState, LossWindow
 from holdfast.stores.postgres.restore.server import TableContents
-from holdfast.verdicts.restore import DurationBounds, format_time_span
 
 EMPTY = "The restored copy is empty"
 WHY = "Why"  # the label of the evidence for a verdict

@@ -11,8 +11,8 @@ from collections.abc import Collection, Sequence
 from dataclasses import dataclass
 from math import inf
 
-from holdfast.verdicts.attempts import Attempt
-from holdfast.verdicts.restore import DurationBounds
+from holdfast.plugin.restore import DurationBounds
+from holdfast.plugin.traffic import Attempt
 
 
 @dataclass(frozen=True, slots=True)

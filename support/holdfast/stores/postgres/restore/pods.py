@@ -7,8 +7,9 @@ from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
-from holdfast.kube import ApiError, Cluster, Json
-from holdfast.kube.workloads import is_ready
+from holdfast.plugin.discovery import Json
+from holdfast.plugin.faults import ApiError, Cluster
+from holdfast.plugin.kube import is_ready
 
 _MAX_ATTEMPTS = 3  # container crashes, or failed pods of a Job, after which the restore counts as failed
 _LOG_LINES = 200

@@ -7,10 +7,8 @@ from dataclasses import dataclass, field
 from datetime import datetime
 from typing import Any, Protocol, cast
 
-from holdfast.base.plugins import Plugins
-from holdfast.clients.sql import SqlAccount
-from holdfast.findings.finding import Finding
-from holdfast.kube import Json
+from holdfast.plugin.discovery import Json
+from holdfast.plugin.store import Finding, Plugins, SqlAccount
 from holdfast.stores.postgres.restore import section as sections
 from holdfast.stores.postgres.restore.section import RestoreMethodSection
 

@@ -6,21 +6,25 @@ import re
 from dataclasses import dataclass, field
 from math import inf
 
-from holdfast.base.errors import Broken, Unknown
-from holdfast.base.explanation import Explanation
-from holdfast.base.waiting import SYSTEM_CLOCK
-from holdfast.clients.sql import SqlClient, SqlError
-from holdfast.faults.copies import COPY, RestoredCopyFault, isolation
-from holdfast.findings.finding import Finding
-from holdfast.kube import ApiError, Json
-from holdfast.observer.run import ObserverError
-from holdfast.scenario.world import World
+from holdfast.plugin.discovery import Json
+from holdfast.plugin.faults import ApiError
+from holdfast.plugin.restore import COPY, DurationBounds, RestoredCopyFault, format_time_span
+from holdfast.plugin.store import (
+    SYSTEM_CLOCK,
+    Broken,
+    Explanation,
+    Finding,
+    ObserverError,
+    SqlClient,
+    SqlError,
+    Unknown,
+    World,
+)
 from holdfast.stores.postgres.restore import pods, rules
 from holdfast.stores.postgres.restore.judging import EMPTY, restore_failure
 from holdfast.stores.postgres.restore.pods import RestoreProgress
 from holdfast.stores.postgres.restore.restore_method import CopyPlan, RestoreMethod
 from holdfast.stores.postgres.restore.server import DrillServer
-from holdfast.verdicts.restore import DurationBounds, format_time_span
 
 _MAX_BLOCKED_S = 90.0  # a copy that is blocked for longer is inconclusive; a volume or a node may appear in less
 _MIN_POLL_S = 1.0
@@ -133,7 +137,7 @@ class RestoreMonitor:
     @property
     def _isolation_hint(self) -> str:
         """A hint for any failure without a known cause: a blocked client may hang or fail without a message."""
-        return f"holdfast's NetworkPolicy {isolation.NAME} restricts connections out of {self.fault.place}"
+        return f"holdfast's NetworkPolicy {self.fault.policy_name} restricts connections out of {self.fault.place}"
 
     def _blocked_error(self) -> Unknown:
         """Return the inconclusive result for a restore that the cluster or holdfast has blocked."""

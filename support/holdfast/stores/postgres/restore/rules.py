@@ -10,12 +10,12 @@ import math
 import re
 from collections.abc import Collection, Iterator, Sequence
 
-from holdfast.findings.finding import Finding, Rule
+from holdfast.plugin.restore import format_time_span
+from holdfast.plugin.store import Finding, Rule
 from holdfast.stores.postgres.restore.freshness import Shortfall
 from holdfast.stores.postgres.restore.loss import RestoreLoss
 from holdfast.stores.postgres.restore.restore_method import ArchiveState, LossWindow
 from holdfast.stores.postgres.restore.server import TableContents
-from holdfast.verdicts.restore import format_time_span
 
 PROMISE = "PG-116"
 

@@ -5,10 +5,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 from datetime import datetime
 
-from holdfast.base.errors import ExitCode, Refusal
-from holdfast.kube import Json
-from holdfast.kube.lookups import find
-from holdfast.scenario.platform.installation import Installation
+from holdfast.plugin.discovery import Json
+from holdfast.plugin.kube import find
+from holdfast.plugin.store import ExitCode, Installation, Refusal
 from holdfast.stores.postgres.restore import cron, rules
 from holdfast.stores.postgres.restore.restore_method import ArchiveState, LossWindow
 

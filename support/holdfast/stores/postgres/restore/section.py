@@ -2,15 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-from typing import TYPE_CHECKING, Any, ClassVar, Protocol, Self, cast
+from collections.abc import Mapping, Sequence
+from typing import TYPE_CHECKING, ClassVar, Protocol, Self, cast
 
 from pydantic import Field, model_validator
 
-from holdfast.base.plugins import Plugins
-from holdfast.profiles.section import LazySection, Section, with_keys
-from holdfast.profiles.stores import Rules
-from holdfast.profiles.values import Namespace
+from holdfast.plugin.store import NamespaceName, Plugins, Section, with_plugin_keys
+
+RbacRules = Mapping[str, Mapping[str, list[str]]]  # use -> verbs -> kinds, as in runner/rbac.yaml
 
 LONGEST_RTO_S = 12 * 3600
 
@@ -20,7 +19,7 @@ class RestoreMethodSection(Section):
 
     outside: ClassVar[bool] = False  # whether it works for a database outside the cluster, too
 
-    def rbac(self) -> Rules:
+    def rbac(self) -> RbacRules:
         """Return the RBAC permissions that the restore method needs in the live namespace."""
         return {}
 
@@ -45,7 +44,7 @@ RESTORE_METHODS: Plugins[_SectionKind] = Plugins(
 
 
 class _RestoreObjectives(Section):
-    namespace: Namespace
+    namespace: NamespaceName
     """the namespace for the restored copy. It must exist, and have the label holdfast.dev/restores=<live-namespace>"""
     rto_s: float = Field(gt=0, le=LONGEST_RTO_S)
     """the recovery time objective: the restored copy must accept a write within this many seconds"""
@@ -53,16 +52,12 @@ class _RestoreObjectives(Section):
     """the recovery point objective: how many seconds of confirmed writes the restored copy may lack"""
 
 
-def _method_field(key: str) -> Any:
-    """Return the pydantic type and field for a restore method's optional key in the profile."""
-    section = LazySection.of(lambda: RESTORE_METHODS[key].section)
-    return section | None, Field(None, description="a restore method. Set exactly one method")
-
-
 if TYPE_CHECKING:
     _WithMethods = _RestoreObjectives
 else:
-    _WithMethods = with_keys("WithWays", _RestoreObjectives, {key: _method_field(key) for key in RESTORE_METHODS})
+    _WithMethods = with_plugin_keys(
+        "WithWays", _RestoreObjectives, RESTORE_METHODS, "a restore method. Set exactly one method"
+    )
 
 
 class Restore(_WithMethods):

@@ -7,10 +7,7 @@ from collections.abc import Collection, Mapping, Set
 from dataclasses import dataclass
 from datetime import UTC, datetime
 
-from holdfast.base.errors import Unknown
-from holdfast.base.explanation import Explanation
-from holdfast.clients.sql import SqlClient, SqlError
-from holdfast.verdicts.ledger import StoredRow, row_of_table
+from holdfast.plugin.store import Explanation, SqlClient, SqlError, StoredRow, Unknown, row_of_table
 
 _READ_TIMEOUT_S = 30.0
 _STARTED = "extract(epoch FROM pg_postmaster_start_time())::numeric(20, 6)::text"

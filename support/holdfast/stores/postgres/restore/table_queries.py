@@ -10,7 +10,7 @@ from collections.abc import Collection, Mapping
 from contextlib import suppress
 from dataclasses import dataclass
 
-from holdfast.clients.sql import SqlError
+from holdfast.plugin.store import SqlError
 from holdfast.stores.postgres.restore.freshness import COMMIT_DELAY_S, MissingRow, TableComparison
 from holdfast.stores.postgres.restore.server import TABLE_AND_CHILDREN, DrillServer
 

@@ -1,5 +1,5 @@
 """Support for the CloudNativePG operator as a failover manager."""
 
-from holdfast.kube import kinds
+from holdfast.plugin.kube import ResourceKind, register
 
-kinds.register(kinds.ResourceKind("postgresql.cnpg.io/v1", "Cluster", "clusters"))
+register(ResourceKind("postgresql.cnpg.io/v1", "Cluster", "clusters"))

@@ -6,17 +6,13 @@ import re
 from dataclasses import replace
 from typing import Any
 
-from holdfast.base.explanation import Complaint
-from holdfast.discovery.namespace import Namespace
-from holdfast.discovery.workload import DeclaredWorkload, DiscoveredComponent
-from holdfast.kube import Json
-from holdfast.profiles.stores import Rules
-from holdfast.profiles.values import Name
-from holdfast.profiles.workload import OperatorResource
+from holdfast.plugin.discovery import Complaint, DeclaredWorkload, DiscoveredComponent, Json, Namespace
+from holdfast.plugin.store import Name, OperatorResource
 from holdfast.stores.postgres import discovery, rules
 from holdfast.stores.postgres.manager import ManagerKind
 from holdfast.stores.postgres.managers.cnpg.manager import CloudNativePG
 from holdfast.stores.postgres.managers.cnpg.rules import check_cluster, fixes_for
+from holdfast.stores.postgres.restore.section import RbacRules
 from holdfast.stores.postgres.section import ManagerSection
 
 PUBLICATIONS = "postgresql.cnpg.io/v1/publications"  # of logical replication
@@ -50,7 +46,7 @@ class CloudNativePGSection(ManagerSection):
         """Return the name of the Service that routes to the primary of the Cluster `name`."""
         return f"{name}-rw"
 
-    def rbac(self) -> Rules:
+    def rbac(self) -> RbacRules:
         """Return the RBAC permissions to read the Cluster, and to request a switchover by patching its status."""
         return {"look": {"get": ["clusters"]}, "faults": {"patch": ["clusters/status"]}}
 

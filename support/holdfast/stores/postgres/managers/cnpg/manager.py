@@ -7,17 +7,14 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from holdfast.base.explanation import Complaint
-from holdfast.failover.store import Store
-from holdfast.faults.base import Fault
-from holdfast.kube import Json, control_plane
-from holdfast.scenario.platform.installation import ClientTimeouts
-from holdfast.scenario.platform.workloads import Pod
+from holdfast.plugin.discovery import Json
+from holdfast.plugin.faults import Fault
+from holdfast.plugin.kube import not_ready_after
+from holdfast.plugin.store import ClientTimeouts, Complaint, Pod, RecoveryBudget, Store
 from holdfast.stores.postgres import budgets
 from holdfast.stores.postgres.by_sql import BySql
 from holdfast.stores.postgres.managers.cnpg.switchover import CnpgSwitchover
 from holdfast.stores.postgres.settings import SYNCHRONOUS_MODE, SYNCHRONOUS_MODE_NAME, FailoverSettings, Figure
-from holdfast.verdicts.recovery_budget import RecoveryBudget
 
 _DEFAULT_LEASE_S = 15
 _DEFAULT_RETRY_S = 2
@@ -126,7 +123,7 @@ class CloudNativePG(BySql):
     def settings(self) -> Mapping[str, Any]:
         """Return the Cluster's failover settings, and the time that Kubernetes takes to mark a node NotReady."""
         settings = settings_of(self._read_cluster_object(), self._system.parts.pod_objects(self._database.name))
-        not_ready_s = control_plane.not_ready_after(self._system.cluster)
+        not_ready_s = not_ready_after(self._system.cluster)
         return {**settings, "machine": not_ready_s, SYNCHRONOUS_MODE_NAME: "spec.postgresql.synchronous"}
 
     def timing(self, settings: Mapping[str, Any], clients: ClientTimeouts) -> FailoverSettings:

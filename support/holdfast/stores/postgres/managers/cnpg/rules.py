@@ -4,16 +4,19 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 
-from holdfast.discovery.workload import DeclaredWorkload
-from holdfast.findings import rules as general
-from holdfast.findings.change import Change
-from holdfast.findings.commands import patch
-from holdfast.findings.finding import Finding, Rule
-from holdfast.findings.fixer import in_profile
-from holdfast.findings.keepers import at_source
-from holdfast.findings.values import setting_names
-from holdfast.kube import Json
-from holdfast.scenario.platform.installation import ClientTimeouts
+from holdfast.plugin.discovery import (
+    Change,
+    DeclaredWorkload,
+    Finding,
+    Json,
+    Rule,
+    at_source,
+    in_profile,
+    patch,
+    setting_names,
+)
+from holdfast.plugin.discovery import rules as general
+from holdfast.plugin.store import ClientTimeouts
 from holdfast.stores.postgres import rules
 from holdfast.stores.postgres.changes import FixesByRule
 from holdfast.stores.postgres.managers.cnpg.manager import settings_of, timing_of

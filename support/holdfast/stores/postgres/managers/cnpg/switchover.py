@@ -7,12 +7,15 @@ from dataclasses import dataclass, field, replace
 
 from hamcrest import equal_to
 
-from holdfast.faults.base import NothingToRevert
-from holdfast.faults.means import SWITCHOVER_SPEC
-from holdfast.faults.proof import FaultFailed, wait_for_evidence
-from holdfast.faults.spec import BaseFault
-from holdfast.kube.client import Cluster
-from holdfast.kube.rbac import Permission
+from holdfast.plugin.faults import (
+    BaseFault,
+    Cluster,
+    FaultFailed,
+    NothingToRevert,
+    Permission,
+    means,
+    wait_for_evidence,
+)
 
 
 @dataclass(slots=True)
@@ -23,7 +26,7 @@ class CnpgSwitchover(BaseFault, NothingToRevert):
     """
 
     spec = replace(
-        SWITCHOVER_SPEC,
+        means.SWITCHOVER_SPEC,
         permissions=(Permission("get", "clusters"), Permission("patch", "clusters", subresource="status")),
     )
 

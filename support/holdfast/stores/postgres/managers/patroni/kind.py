@@ -8,10 +8,8 @@ from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from typing import Any
 
-from holdfast.discovery.namespace import Namespace
-from holdfast.discovery.workload import DeclaredWorkload, DiscoveredComponent, merge_workloads
-from holdfast.faults.scripts import Processes
-from holdfast.kube import Json
+from holdfast.plugin.discovery import DeclaredWorkload, DiscoveredComponent, Json, Namespace, merge_workloads
+from holdfast.plugin.faults import Processes
 from holdfast.stores.postgres import discovery, rules
 from holdfast.stores.postgres.manager import ManagerKind
 from holdfast.stores.postgres.managers.patroni.manager import Patroni

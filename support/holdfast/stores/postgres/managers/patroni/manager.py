@@ -8,15 +8,9 @@ import re
 from collections.abc import Collection, Mapping, Sequence
 from typing import Any
 
-from holdfast.base.hosts import with_port
-from holdfast.clients.http import HttpResponse
-from holdfast.failover.access import Access, access_denied
-from holdfast.failover.store import Store
-from holdfast.faults.base import Fault
-from holdfast.findings.finding import Finding
-from holdfast.kube import Json, NotFound
-from holdfast.scenario.platform.installation import ClientTimeouts
-from holdfast.scenario.platform.workloads import Pod
+from holdfast.plugin.discovery import Json
+from holdfast.plugin.faults import Fault, NotFound
+from holdfast.plugin.store import Access, ClientTimeouts, Finding, HttpResponse, Pod, Store, access_denied, with_port
 from holdfast.stores.postgres.managers.patroni.rules import detect_missing_failsafe
 from holdfast.stores.postgres.managers.patroni.section import PatroniSection
 from holdfast.stores.postgres.managers.patroni.switchover import PatroniSwitchover, PatroniSwitchoverRequest

@@ -10,14 +10,9 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any
 
-from holdfast.discovery.workload import DeclaredWorkload
-from holdfast.findings import rules as general
-from holdfast.findings.change import Change
-from holdfast.findings.commands import kubectl, patch
-from holdfast.findings.finding import Finding, Rule
-from holdfast.findings.keepers import at_source
-from holdfast.kube import Json
-from holdfast.scenario.platform.installation import ClientTimeouts
+from holdfast.plugin.discovery import Change, DeclaredWorkload, Finding, Json, Rule, at_source, kubectl, patch
+from holdfast.plugin.discovery import rules as general
+from holdfast.plugin.store import ClientTimeouts
 from holdfast.stores.postgres import rules
 from holdfast.stores.postgres.changes import FixesByRule
 from holdfast.stores.postgres.settings import failover_settings

@@ -8,13 +8,17 @@ from dataclasses import dataclass, field, replace
 
 from hamcrest import equal_to, not_
 
-from holdfast.base.waiting import Deadline
-from holdfast.faults.base import NothingToRevert
-from holdfast.faults.means import SWITCHOVER_SPEC
-from holdfast.faults.processes import ContainerRef, ExecFault
-from holdfast.faults.proof import FaultFailed, wait_for_evidence
-from holdfast.faults.spec import EXEC_IN_PODS
-from holdfast.kube.client import Cluster
+from holdfast.plugin.faults import (
+    EXEC_IN_PODS,
+    Cluster,
+    ContainerRef,
+    ExecFault,
+    FaultFailed,
+    NothingToRevert,
+    means,
+    wait_for_evidence,
+)
+from holdfast.plugin.store import Deadline
 
 _COMMAND_TIMEOUT_S = 30.0  # Patroni responds only when the switchover has finished
 # The credentials never leave the container. If curl is missing or is not authorised, patronictl is used instead.
@@ -42,7 +46,7 @@ class _SwitchoverRejected(FaultFailed):
 class PatroniSwitchover(ExecFault, NothingToRevert):
     """A fault that requests a switchover from the container `place`. Without `candidate`, Patroni picks a replica."""
 
-    spec = replace(SWITCHOVER_SPEC, permissions=(EXEC_IN_PODS,))
+    spec = replace(means.SWITCHOVER_SPEC, permissions=(EXEC_IN_PODS,))
 
     place: ContainerRef
     leader: str

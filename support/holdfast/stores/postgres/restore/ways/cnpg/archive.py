@@ -5,9 +5,10 @@ from __future__ import annotations
 import copy
 from dataclasses import dataclass, field
 
-from holdfast.faults.copies.refusals import reject_restore
-from holdfast.kube import Cluster, Json
-from holdfast.kube.lookups import find
+from holdfast.plugin.discovery import Json
+from holdfast.plugin.faults import Cluster
+from holdfast.plugin.kube import find
+from holdfast.plugin.restore import reject_restore
 from holdfast.stores.postgres.restore.ways.cnpg.section import OBJECT_STORES
 
 PLUGIN = "barman-cloud.cloudnative-pg.io"

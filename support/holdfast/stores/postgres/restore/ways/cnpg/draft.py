@@ -8,9 +8,9 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 
-from holdfast.clients.sql import SqlAccount
-from holdfast.faults.copies import COPY
-from holdfast.kube import Json
+from holdfast.plugin.discovery import Json
+from holdfast.plugin.restore import COPY
+from holdfast.plugin.store import SqlAccount
 from holdfast.stores.postgres.restore.ways.cnpg.archive import PLUGIN, Archive
 from holdfast.stores.postgres.restore.ways.cnpg.section import API, PLUGIN_API, RecoverySection
 

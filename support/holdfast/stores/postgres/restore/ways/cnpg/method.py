@@ -7,16 +7,10 @@ import secrets
 from collections.abc import Sequence
 from dataclasses import replace
 
-from holdfast.base.errors import Unknown
-from holdfast.clients.sql import SqlAccount
-from holdfast.facts.redaction import REDACTOR
-from holdfast.faults.copies import check_restore_namespace
-from holdfast.faults.copies.refusals import reject_restore
-from holdfast.findings.change import Change
-from holdfast.findings.commands import patch
-from holdfast.findings.finding import Finding
-from holdfast.kube import Json
-from holdfast.kube.lookups import find, stored_text
+from holdfast.plugin.discovery import Json, patch
+from holdfast.plugin.kube import find, stored_text
+from holdfast.plugin.restore import check_restore_namespace, reject_restore
+from holdfast.plugin.store import Change, Finding, SqlAccount, Unknown, mask_secrets
 from holdfast.stores.postgres.accounts import PostgresBase
 from holdfast.stores.postgres.restore import rules, wal
 from holdfast.stores.postgres.restore.restore_method import ArchiveState, CopyPlan, LossWindow
@@ -129,7 +123,7 @@ class CnpgRestore:
         if live.user != draft.SUPERUSER and live.secret:
             return None
         password = secrets.token_urlsafe()
-        REDACTOR.register(password)
+        mask_secrets(password)
         return SqlAccount(live.user, password, live.database)
 
     def _read_live_cluster(self) -> Json:

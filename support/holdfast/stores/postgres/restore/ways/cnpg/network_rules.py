@@ -7,11 +7,11 @@ from contextlib import suppress
 from ipaddress import ip_network
 from urllib.parse import urlsplit
 
-from holdfast.faults.copies.isolation import namespace_peer
-from holdfast.faults.copies.refusals import reject_restore
-from holdfast.kube import Cluster, Json
-from holdfast.kube.errors import Forbidden
-from holdfast.kube.lookups import find
+from holdfast.plugin.checks import Forbidden
+from holdfast.plugin.discovery import Json
+from holdfast.plugin.faults import Cluster
+from holdfast.plugin.kube import find
+from holdfast.plugin.restore import namespace_peer, reject_restore
 from holdfast.stores.postgres.restore.ways.cnpg.section import AllowedNetwork
 
 _OPERATORS = {"namespaceSelector": {}, "podSelector": {"matchLabels": {"app.kubernetes.io/name": "cloudnative-pg"}}}

@@ -7,10 +7,8 @@ from typing import Self
 
 from pydantic import Field, field_validator, model_validator
 
-from holdfast.profiles.section import Section
-from holdfast.profiles.stores import Rules
-from holdfast.profiles.values import NameOrEmpty
-from holdfast.stores.postgres.restore.section import RestoreMethodSection
+from holdfast.plugin.store import NameOrEmpty, Section
+from holdfast.stores.postgres.restore.section import RbacRules, RestoreMethodSection
 
 API = "postgresql.cnpg.io/v1"
 CLUSTERS, CATALOGS = f"{API}/clusters", f"{API}/imagecatalogs"
@@ -57,7 +55,7 @@ class RecoverySection(RestoreMethodSection):
             raise ValueError("set `identity` or `service_account`, not both: annotate that ServiceAccount yourself")
         return self
 
-    def rbac(self) -> Rules:
+    def rbac(self) -> RbacRules:
         """Return the RBAC permission to read the live ObjectStore."""
         return {"look": {"get": [OBJECT_STORES]}}
 

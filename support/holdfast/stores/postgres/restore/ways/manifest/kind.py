@@ -13,22 +13,22 @@ from typing import Any, Self
 import yaml
 from pydantic import Field, model_validator
 
-from holdfast.base.errors import ExitCode, Refusal, Unknown
-from holdfast.base.explanation import Explanation
-from holdfast.base.paths import workspace_dir
-from holdfast.base.text import NotUtf8, decode
-from holdfast.clients.sql import SqlAccount
-from holdfast.facts.redaction import REDACTOR
-from holdfast.faults.copies.objects import pod_in
-from holdfast.findings.finding import Finding
-from holdfast.kube import Json
-from holdfast.profiles.stores import Rules
-from holdfast.profiles.values import NameOrEmpty
+from holdfast.plugin.discovery import Json
+from holdfast.plugin.restore import NotUtf8, decode, format_time_span, pod_in, workspace_dir
+from holdfast.plugin.store import (
+    ExitCode,
+    Explanation,
+    Finding,
+    NameOrEmpty,
+    Refusal,
+    SqlAccount,
+    Unknown,
+    mask_secrets,
+)
 from holdfast.stores.postgres.accounts import PostgresBase
 from holdfast.stores.postgres.restore import rules, schedule, wal
 from holdfast.stores.postgres.restore.restore_method import ArchiveState, CopyPlan, LossWindow, RestoreMethodKind
-from holdfast.stores.postgres.restore.section import RestoreMethodSection
-from holdfast.verdicts.restore import format_time_span
+from holdfast.stores.postgres.restore.section import RbacRules, RestoreMethodSection
 
 _TIME_FORMAT = "%Y-%m-%dT%H:%M:%SZ"
 
@@ -67,7 +67,7 @@ class ManifestSection(RestoreMethodSection):
             raise ValueError(f"{malformed[0]!r} is not written as <group>/<version>/<plural>")
         return self
 
-    def rbac(self) -> Rules:
+    def rbac(self) -> RbacRules:
         """Return the RBAC permissions to read the backup CronJob and its Jobs, if there is one."""
         return {"look": {"get": ["cronjobs"], "list": ["jobs"]}} if self.cronjob else {}
 
@@ -123,7 +123,7 @@ class ManifestRestore:
         account = None
         if section.user:
             password = secrets.token_hex(16)
-            REDACTOR.register(password)
+            mask_secrets(password)
             account = SqlAccount(section.user, password, database.account.database)
             password_secrets = [
                 {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": name}, "stringData": {"it": password}}

@@ -8,15 +8,10 @@ from collections.abc import Sequence
 from datetime import datetime
 from typing import NoReturn
 
-from holdfast.base.errors import ExitCode, Refusal, Unknown
-from holdfast.clients.sql import SqlAccount, SqlError
-from holdfast.facts.redaction import REDACTOR
-from holdfast.findings.finding import Finding
-from holdfast.kube import Json
-from holdfast.kube.lookups import find
-from holdfast.kube.quantities import amount
-from holdfast.kube.workloads import claims_of, is_finished
-from holdfast.observer.install import NAMESPACE
+from holdfast.plugin.discovery import Json, amount
+from holdfast.plugin.kube import claims_of, find
+from holdfast.plugin.restore import NAMESPACE
+from holdfast.plugin.store import ExitCode, Finding, Refusal, SqlAccount, SqlError, Unknown, mask_secrets
 from holdfast.stores.postgres.accounts import PostgresBase
 from holdfast.stores.postgres.restore import rules, schedule
 from holdfast.stores.postgres.restore.restore_method import ArchiveState, CopyPlan, LossWindow
@@ -62,7 +57,7 @@ class DumpRestore:
         live_pod = next(iter(self._system.parts.pod_objects(self._database.name)), None)
         pod_spec = live_pod["spec"] if live_pod else job
         token = secrets.token_hex(16)
-        REDACTOR.register(token)
+        mask_secrets(token)
         objects = DumpManifests(name, self._system.profile.observer, token, self._pull_secrets(pod_spec))
 
         now = cluster.now()
@@ -119,7 +114,11 @@ class DumpRestore:
     def _node_mounting(self, claim: str) -> str:
         """Return the node of a pod that mounts the claim, or "". Most disks attach to only one node at a time."""
         pods = self._system.cluster.list("pods", self._system.namespace)
-        using = (pod for pod in pods if not is_finished(pod) and claim in claims_of(pod).values())
+        using = (
+            pod
+            for pod in pods
+            if pod.get("status", {}).get("phase") not in ("Succeeded", "Failed") and claim in claims_of(pod).values()
+        )
         return str(next((pod["spec"].get("nodeName", "") for pod in using), ""))
 
     def _image_and_resources(self, pod_spec: Json) -> Json:

@@ -8,9 +8,8 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-from holdfast.kube import Json
-from holdfast.observer.own_pods import PROBES, outside_mesh
-from holdfast.profiles.observer import OWN_IMAGE, ObserverSection
+from holdfast.plugin.discovery import Json
+from holdfast.plugin.restore import PROBES, ObserverSection, outside_mesh
 
 USER = "holdfast_restore"  # the copy's superuser; no dump alters or drops it
 PORT, READER_PORT = 5432, 8080
@@ -128,7 +127,7 @@ class DumpManifests:
     def _transfer_container(self, secret: str, command: str, config: Json) -> Json:
         """Return a container that runs courier.py with the command `serve` or `fetch`."""
         argv, variables = ["python3", f"{_CODE}/courier.py", command], {"ORDER": json.dumps(config)}
-        image = {"image": self.source.image or OWN_IMAGE, "resources": _TRANSFER_RESOURCES}
+        image = {"image": self.source.image_or_default, "resources": _TRANSFER_RESOURCES}
         return _build_container(secret, command, argv, variables, "TOKEN") | image
 
     def _config_objects(self, name: str) -> list[Json]:

@@ -6,9 +6,8 @@ from typing import ClassVar
 
 from pydantic import Field
 
-from holdfast.profiles.stores import Rules
-from holdfast.profiles.values import Name, NameOrEmpty, Quantity
-from holdfast.stores.postgres.restore.section import RestoreMethodSection
+from holdfast.plugin.store import Name, NameOrEmpty, Quantity
+from holdfast.stores.postgres.restore.section import RbacRules, RestoreMethodSection
 
 
 class DumpSection(RestoreMethodSection):
@@ -33,7 +32,7 @@ class DumpSection(RestoreMethodSection):
     settings: dict[str, str] = Field({})
     """the PostgreSQL settings that the copy needs to load the dump, such as `shared_preload_libraries`"""
 
-    def rbac(self) -> Rules:
+    def rbac(self) -> RbacRules:
         """Return the RBAC permissions to read the CronJob, and to run the pod that serves the dump."""
         reader = ["pods", "services", "secrets", "configmaps", "networkpolicies"]
         restoring = {"get create delete": reader, "delete": ["roles@holdfast-janitor-copy"]}

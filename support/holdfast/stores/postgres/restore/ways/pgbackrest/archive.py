@@ -7,8 +7,8 @@ import re
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, field
 
-from holdfast.base.errors import Unknown
-from holdfast.kube import Json
+from holdfast.plugin.discovery import Json
+from holdfast.plugin.store import Unknown
 
 _FOLDER = re.compile(r"[0-9A-F]{16}")
 _HISTORY = re.compile(r"[0-9A-F]{8}\.history")

@@ -11,13 +11,10 @@ from collections.abc import Sequence
 from dataclasses import replace
 from decimal import Decimal
 
-from holdfast.base.errors import Unknown
-from holdfast.base.explanation import Explanation
-from holdfast.faults.copies.isolation import namespace_peer
-from holdfast.findings.finding import Finding, Rule
-from holdfast.kube import Json
-from holdfast.kube.lookups import find
-from holdfast.kube.quantities import amounts
+from holdfast.plugin.discovery import Json, amount
+from holdfast.plugin.kube import find
+from holdfast.plugin.restore import namespace_peer
+from holdfast.plugin.store import Explanation, Finding, Rule, Unknown
 from holdfast.stores.postgres.cluster import Postgres
 from holdfast.stores.postgres.restore import rules, wal
 from holdfast.stores.postgres.restore.restore_method import ArchiveState, CopyPlan, LossWindow, RestoreMethodKind
@@ -159,7 +156,7 @@ class PgBackRest:
             if "persistentVolumeClaim" in volume:
                 name = volume["persistentVolumeClaim"]["claimName"]
                 claim = self._system.cluster.get("persistentvolumeclaims", name, self._system.namespace)
-                live_bytes += amounts(claim["spec"]["resources"]["requests"])["storage"]
+                live_bytes += amount(claim["spec"]["resources"]["requests"]["storage"])
         needed_bytes = max(int(live_bytes), 2 * backup_bytes, _GIB)
         return f"{math.ceil(needed_bytes / _GIB)}Gi"
 

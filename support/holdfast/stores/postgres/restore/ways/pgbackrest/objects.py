@@ -7,7 +7,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from importlib.resources import files
 
-from holdfast.kube import Json
+from holdfast.plugin.discovery import Json
 from holdfast.stores.postgres.restore.ways.pgbackrest.section import PgBackRestSection
 
 PORT = 5432

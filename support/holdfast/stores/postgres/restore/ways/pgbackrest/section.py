@@ -9,7 +9,7 @@ from urllib.parse import urlsplit
 
 from pydantic import AfterValidator, Field, StringConstraints, model_validator
 
-from holdfast.profiles.values import NameOrEmpty, Quantity, SecretKey
+from holdfast.plugin.store import NameOrEmpty, Quantity, SecretKey
 from holdfast.stores.postgres.restore.section import RestoreMethodSection
 
 # These decide what is restored, and where to.
