@@ -16,7 +16,7 @@ from holdfast.discovery.discover import classify_workloads
 from holdfast.discovery.profile_findings import components_by_entry, findings_by_entry
 from holdfast.discovery.workload import workloads
 from holdfast.failover.base_store import BaseStore
-from holdfast.failover.led_store import LedStore, takeover_budget
+from holdfast.failover.store import Store, takeover_budget
 from holdfast.findings import rules
 from holdfast.findings.commands import kubectl
 from holdfast.findings.finding import Finding
@@ -109,7 +109,7 @@ class Assessment:
         parts = sorted(codes - {rules.ONE_NODE.code, rules.OUTDATED_PODS.code})
         if not self._system.is_website:
             for store in self._stores.values():
-                if isinstance(store, LedStore):
+                if isinstance(store, Store):
                     parts.append(str(takeover_budget(store)))
         return " ".join(parts)
 

@@ -12,7 +12,7 @@ from holdfast.base.explanation import Complaint
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.failover.failover import Failover, prepare_failover
-from holdfast.failover.led_store import store_of
+from holdfast.failover.store import store_of
 from holdfast.faults.crashes import PodsKilled
 from holdfast.faults.nodes import ClusterPowerOff
 from holdfast.observer.run import ProbeRun

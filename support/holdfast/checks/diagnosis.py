@@ -217,7 +217,8 @@ def _check_databases(system: Installation) -> ObservationsAndCauses:
 
 
 def _databases(system: Installation) -> list[Store]:
-    return [store for store in system.components if isinstance(store, Store) and store.entry.noun == DATABASE]
+    stores = [store for store in system.components if isinstance(store, Store)]
+    return [store for store in stores if store.entry.has_pods and store.entry.noun == DATABASE]
 
 
 def _check_autoscaler(system: Installation) -> ObservationsAndCauses:

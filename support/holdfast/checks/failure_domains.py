@@ -77,7 +77,11 @@ def choose_domain(system: Installation, domains: Mapping[str, Collection[str]]) 
     `domains` maps each candidate to its nodes. Return the chosen name, and the workloads and primaries that run only
     there. Raise Unknown if the website runs in none of them.
     """
-    primaries = {store.name: store.leading_pod().node for store in system.workloads if isinstance(store, Store)}
+    primaries = {
+        store.name: store.leading_pod().node
+        for store in system.workloads
+        if isinstance(store, Store) and store.entry.has_pods
+    }
     return choose_avoiding_primaries(system, domains, primaries)
 
 

@@ -15,9 +15,7 @@ from holdfast.checks.quota import capacity, quota, usage
 from holdfast.checks.workloads import readiness, restarts
 from holdfast.facts.attach import attach_text
 from holdfast.failover.base_store import BaseStore, find_any_store, no_primary_skip
-from holdfast.failover.external.store import OutsideStore
 from holdfast.failover.health_checks import InspectedMembers, InspectedPrimary
-from holdfast.failover.led_store import LedStore
 from holdfast.failover.store import Store
 from holdfast.scenario.inspections.results import Inspection, conforms_to_profile
 from holdfast.scenario.platform.installation import Installation
@@ -63,7 +61,7 @@ def leader_of(name: str) -> LookUp:
         store = world.the(Workload, name)
         if isinstance(store, BaseStore) and not store.entry.has_leader:
             raise no_primary_skip(name)
-        if not isinstance(store, Store | OutsideStore):
+        if not isinstance(store, Store):
             raise Unknown(f"{the(name)} has no primary")
         return InspectedPrimary(store)
 
@@ -94,7 +92,7 @@ def assert_no_differences(inspection: Inspection) -> None:
     expect(inspection, conforms_to_profile(), inspection.mismatch_headline)
 
 
-def store_with_primary(world: World, name: str) -> LedStore:
+def store_with_primary(world: World, name: str) -> Store:
     """Return the named store, which must have a primary."""
     world.things.put(leader_of(name)(world))
     return world.things.get(InspectedPrimary).store

@@ -138,7 +138,9 @@ def _prepare_node_with_website(world: World) -> None:
     """Choose a node with the website's pods for a later power cut, preferably one without a database's primary."""
     system = world.installation
     databases = {system.the(Workload, name) for name in system.profile.section(DATABASE)}
-    leading_nodes = {database.leading_pod().node for database in databases if isinstance(database, Store)}
+    leading_nodes = {
+        database.leading_pod().node for database in databases if isinstance(database, Store) and database.entry.has_pods
+    }
     if world.suite.platform.node_faults is None:  # any node will do, and no pod is moved for it
         name, _ = failure_domains.node_with_website(system)
         pods_on_node = {

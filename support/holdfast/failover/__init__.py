@@ -9,8 +9,8 @@ To follow a scenario, read these in order:
 To write a store, read these:
 
     base_store.py       `BaseStore`, with the methods that every store needs
-    led_store.py        `LedStore`, which adds a leader
-    store.py            `Store`, `PartitionedStore` and `Kind`, which a plugin uses
+    store.py            `Store`, which adds a leader, and `PartitionedStore`
+    store_kind.py       `Kind`, with which a plugin declares itself
     external/store.py   `OutsideStore`, for a managed service outside the cluster
 
 A store's optional abilities are the protocols in `holdfast.scenario.platform.store_abilities`.

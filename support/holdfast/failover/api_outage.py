@@ -12,7 +12,7 @@ from holdfast.base.errors import Skipped, Unknown
 from holdfast.base.explanation import Explanation
 from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.failover.failover import Failover, prepare_failover
-from holdfast.failover.led_store import store_of
+from holdfast.failover.store import store_of
 from holdfast.faults.node_agent.effects import PodsCutOff, bidirectional_rules
 from holdfast.findings.finding import Finding
 from holdfast.kube import ApiError, Cluster, Json

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from functools import cached_property
 from typing import ClassVar, cast
 
@@ -34,7 +34,7 @@ from holdfast.observer.plan import MAX_PROBE_RUN_S, ProbePlan, ProbeSpec
 from holdfast.observer.writer_limits import limit_writers
 from holdfast.profiles.stores import CACHE, DATABASE, KINDS, QUEUE
 from holdfast.scenario.guards.safety import MEMBER_QUERY_TIMEOUT_S, require_free_space, require_test_data_allowed
-from holdfast.scenario.incident import Incident, WorkloadIncident
+from holdfast.scenario.incident import Incident
 from holdfast.scenario.injection.injector import recovery_tracker_of
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.store_abilities import (
@@ -135,10 +135,6 @@ class BaseStore(StoreWorkload, ABC):
         return self.unsettled(Deadline(MEMBER_QUERY_TIMEOUT_S))
 
     # Before and after a fault.
-
-    def incident(self, world: World) -> Incident:
-        """Create the object that tracks an upcoming fault in this store and measures its effect on the traffic."""
-        return MemberIncident(world, world.traffic, None, missing="missing after the failure")
 
     def await_rejoin(self, world: World, within: float) -> None:
         """Wait until no member is down or behind. Raise Broken after `within` seconds."""
@@ -337,17 +333,6 @@ class BaseStore(StoreWorkload, ABC):
         if self._cached_space_shortages is None:
             self._cached_space_shortages = self.space_shortages()
         return self._cached_space_shortages
-
-
-@dataclass(slots=True)
-class MemberIncident(WorkloadIncident):
-    """A fault in a store without a leader."""
-
-    def await_effect(self, within: float) -> bool:
-        """Wait until writes succeed steadily again, and return whether that happened in time."""
-        deadline = Deadline(within)
-        self.traffic.settle(self.injected_at, within, self.is_impact_over)
-        return not deadline.over
 
 
 def find_any_store(system: Installation, noun: str) -> BaseStore:

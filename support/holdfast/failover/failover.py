@@ -10,8 +10,9 @@ import contextlib
 import math
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import Any, Literal, cast
+from typing import Any, Literal, Protocol, Self, cast, runtime_checkable
 
+from holdfast.base.english import the
 from holdfast.base.errors import Broken, Unknown
 from holdfast.base.expect import expect
 from holdfast.base.explanation import Advice, Complaint, Explanation
@@ -20,7 +21,7 @@ from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, eventually
 from holdfast.clients.sql import SqlError
 from holdfast.failover.base_store import BaseStore, find_any_store
 from holdfast.failover.health_checks import reject_data_loss_risk, require_one_primary_under_traffic
-from holdfast.failover.led_store import Leadership, LedStore, store_of, takeover_budget
+from holdfast.failover.store import Leadership, Store, store_of, takeover_budget
 from holdfast.failover.writers import EndpointWriters
 from holdfast.faults.base import Injection
 from holdfast.findings import rules
@@ -31,7 +32,7 @@ from holdfast.profiles.stores import CACHE, DATABASE, QUEUE, member_of
 from holdfast.scenario.guards import safety
 from holdfast.scenario.guards.cordons import reject_if_all_cordoned
 from holdfast.scenario.guards.safety import MEMBER_QUERY_TIMEOUT_S
-from holdfast.scenario.incident import Incident, incident_of, judge_after_end
+from holdfast.scenario.incident import Incident, WorkloadIncident, incident_of, judge_after_end
 from holdfast.scenario.injection.injector import injector, not_injected_clause, warm_up
 from holdfast.scenario.judging.blame import attribute_to, record_causes, suggested_fixes
 from holdfast.scenario.judging.judgement import ExplainedVerdict, ReportRow, keeps_the_promise
@@ -82,15 +83,32 @@ def prepare_store_incident(world: World, noun: str) -> Incident:
 
     downtime_causes: Sequence[Complaint] = ()
     if not injector(world).has_injected:  # after an earlier fault, a member may rightly be down
-        if isinstance(store, LedStore) and store.has_primary_label:
+        if isinstance(store, Store) and store.has_primary_label:
             require_one_primary_under_traffic(world, store)
         if isinstance(store, ExplainsDowntime):
             downtime_causes = attribute_to(store.name, store.why_down())
 
     warm_up(world)
-    incident = store.incident(world)
+    incident = new_incident(world, store)
     incident.known_downtime_causes = [*downtime_causes, *_single_server_causes(store)]
     return incident
+
+
+@runtime_checkable
+class CreatesIncident(Protocol):
+    """A store with its own subclass of `Failover`."""
+
+    def incident(self, world: World) -> Incident:
+        """Record the store's state just before a fault. Raise Unknown if it has no primary."""
+
+
+def new_incident(world: World, store: BaseStore) -> Incident:
+    """Create the object that tracks an upcoming fault in this store, and measures its effect on the traffic."""
+    if isinstance(store, CreatesIncident):
+        return store.incident(world)
+    if isinstance(store, Store) and store.entry.has_pods:
+        return Failover.before_fault(world, store)
+    return MemberIncident(world, world.traffic, None, missing="missing after the failure")
 
 
 def _single_server_causes(store: BaseStore) -> list[Complaint]:
@@ -105,6 +123,17 @@ def _single_server_causes(store: BaseStore) -> list[Complaint]:
 
 
 @dataclass(slots=True)
+class MemberIncident(WorkloadIncident):
+    """A fault in a store without a leader."""
+
+    def await_effect(self, within: float) -> bool:
+        """Wait until writes succeed steadily again, and return whether that happened in time."""
+        deadline = Deadline(within)
+        self.traffic.settle(self.injected_at, within, self.is_impact_over)
+        return not deadline.over
+
+
+@dataclass(slots=True)
 class Failover(Incident):
     """One fault in a store with a leader. A technology may subclass it to add causes and stricter checks."""
 
@@ -116,8 +145,19 @@ class Failover(Incident):
     planned: bool = field(default=False, kw_only=True)  # the primary was asked to hand over
     partition: str = field(default="", kw_only=True)  # the partition that `leader` led, if each has its own leader
 
+    @classmethod
+    def before_fault(cls, world: World, store: Store) -> Self:
+        """Record the store's state just before a fault. Raise Unknown if it has no primary."""
+        state = store.leadership(Deadline(MEMBER_QUERY_TIMEOUT_S))
+        if state.leader is None:
+            raise Unknown(f"{the(store.name)} has no primary before the fault: {state}")
+        incident = cls(world, world.traffic, state.leader, state, noun=store.entry.noun, partition=state.partition)
+        if not store.entry.failover:
+            incident.missing = "missing after the restart"
+        return incident
+
     @property
-    def store(self) -> LedStore:
+    def store(self) -> Store:
         """The store that the fault hits."""
         return store_of(self.system, self.noun)
 

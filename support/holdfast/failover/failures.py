@@ -15,7 +15,7 @@ from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.failover.base_store import BaseStore, find_any_store
 from holdfast.failover.failover import Failover, SecondFailure, prepare_failover, prepare_store_incident
 from holdfast.failover.health_checks import require_one_primary
-from holdfast.failover.led_store import store_of, switchover_fault, synchronous_replicas
+from holdfast.failover.store import store_of, switchover_fault, synchronous_replicas
 from holdfast.faults import means
 from holdfast.faults.base import Fault
 from holdfast.faults.means import Means

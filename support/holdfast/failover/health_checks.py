@@ -14,7 +14,7 @@ from holdfast.clients.sql import SqlError
 from holdfast.facts.attach import attach_text
 from holdfast.facts.caveats import attach_caveat
 from holdfast.failover.base_store import BaseStore
-from holdfast.failover.led_store import Leadership, LedStore
+from holdfast.failover.store import Leadership, Store
 from holdfast.findings import rules
 from holdfast.findings.finding import Finding, Stops, as_findings, stopped_by
 from holdfast.findings.printing import finding_report_lines
@@ -36,7 +36,7 @@ _POLL_INTERVAL_S = 0.5
 class InspectedPrimary:
     """The store whose primary a step has looked up. Later steps query it again, in case the primary has changed."""
 
-    store: LedStore
+    store: Store
 
 
 @dataclass(frozen=True, slots=True)
@@ -51,7 +51,7 @@ def has_one_leader() -> ComplaintMatcher[Leadership]:
     return without_complaints("one primary that all sources agree on", lambda leadership: leadership.disputes)
 
 
-def require_one_primary(world: World, store: LedStore, on_poll: Callable[[Leadership], None] | None = None) -> None:
+def require_one_primary(world: World, store: Store, on_poll: Callable[[Leadership], None] | None = None) -> None:
     """Wait until the members and their failover manager agree on one primary. Raise Broken on a timeout.
 
     If a pod label marks the primary, the agreement must last a few seconds, because the label can flap. `on_poll` is
@@ -73,7 +73,7 @@ def require_one_primary(world: World, store: LedStore, on_poll: Callable[[Leader
     world.eventually(poll, has_one_leader(), limits.at_rest, reason, lasting=steady_seconds, pause=pause)
 
 
-def require_one_primary_under_traffic(world: World, store: LedStore) -> None:
+def require_one_primary_under_traffic(world: World, store: Store) -> None:
     """Raise Broken unless all members agree on one primary.
 
     If they agree only after the test traffic is stopped, holdfast overloaded the store, so raise Unknown instead.
@@ -113,7 +113,7 @@ def all_replicas_follow() -> ComplaintMatcher[Sequence[Complaint]]:
     return without_complaints("every other server replicating from the primary", lambda problems: problems)
 
 
-def require_replicas_follow(world: World, store: LedStore) -> None:
+def require_replicas_follow(world: World, store: Store) -> None:
     """Raise Broken unless every replica soon follows the primary. Raise Skipped for a store without pods."""
     if not store.entry.has_pods:
         raise Skipped(NO_PODS)

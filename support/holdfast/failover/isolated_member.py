@@ -17,7 +17,7 @@ from holdfast.facts.caveats import attach_caveat
 from holdfast.failover.base_store import find_any_store
 from holdfast.failover.connections import connections_for_further_writer
 from holdfast.failover.failover import Failover
-from holdfast.failover.led_store import store_of
+from holdfast.failover.store import store_of
 from holdfast.observer.writer_limits import limit_writers
 from holdfast.profiles.stores import member_of
 from holdfast.scenario.guards.safety import require_test_data_allowed

@@ -24,7 +24,7 @@ from holdfast.facts.caveats import attach_caveat
 from holdfast.facts.writes import attach_writes
 from holdfast.failover.base_store import BaseStore, find_any_store, places_to_read, read_member
 from holdfast.failover.failover import Failover
-from holdfast.failover.led_store import LedStore
+from holdfast.failover.store import Store
 from holdfast.observer.agent.runs import ABANDONED_MESSAGE
 from holdfast.profiles.stores import DATABASE
 from holdfast.scenario.incident import Incident, incident_of
@@ -57,7 +57,7 @@ def check_confirmed_data(
     incident = incident_of(world)
     store = find_any_store(world.installation, noun)
     checkers = tuple(store.checkers)
-    if isinstance(store, LedStore):  # a separate step checks such a store for split brain
+    if isinstance(store, Store):  # a separate step checks such a store for split brain
         checkers = tuple(checker for checker in checkers if not isinstance(checker, OneWriter))
     read = read_stored(incident) if noun == DATABASE else read_everywhere(incident, noun)
     if may_be_lost:
@@ -129,7 +129,7 @@ def read_everywhere(incident: Incident, noun: str = DATABASE) -> ReadBack:
     try:
         return _read_all_places(incident, store, noun)
     except (Broken, Unknown) as error:
-        if isinstance(store, LedStore) and not places_to_read(store, traffic):
+        if isinstance(store, Store) and not places_to_read(store, traffic):
             with contextlib.suppress(*RETRIED_ERRORS):
                 read = _read_leader(incident, store)
                 if any(verdict.lost for verdict in read.verdicts):

@@ -5,12 +5,13 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass
 from functools import cache
+from typing import Protocol, runtime_checkable
 
 from holdfast.base.errors import Broken, Skipped, Unknown
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.failover import ledger
 from holdfast.failover.failover import Failover, term_of
-from holdfast.failover.led_store import store_of
+from holdfast.failover.store import store_of
 from holdfast.observer.run import ProbeRun
 from holdfast.profiles.stores import member_of
 from holdfast.scenario.injection.injector import recovery_tracker_of
@@ -30,6 +31,14 @@ class SplitBrainSigns:
     evidence: Sequence[str]
 
 
+@runtime_checkable
+class DetectsSplitBrain(Protocol):
+    """A store whose confirmed writes cannot show a split brain, and which has its own check instead."""
+
+    def split_brain_evidence(self, world: World) -> Sequence[str]:
+        """Return every sign that there were two primaries at once since the fault."""
+
+
 def collect_signs(world: World, role: str) -> SplitBrainSigns:
     """Collect evidence that two members held a role, such as "primary database", at once.
 
@@ -39,7 +48,9 @@ def collect_signs(world: World, role: str) -> SplitBrainSigns:
     if role not in nouns_by_role:
         raise Unknown(f"the profile names no store with a {role}")
     store = store_of(world.installation, nouns_by_role[role])
-    return SplitBrainSigns(store.split_brain_evidence(world))
+    if isinstance(store, DetectsSplitBrain):
+        return SplitBrainSigns(store.split_brain_evidence(world))
+    return SplitBrainSigns(find_split_brain_evidence(world))
 
 
 def show_no_split_brain() -> ComplaintMatcher[SplitBrainSigns]:

@@ -1,58 +1,125 @@
-"""What a store plugin builds on: `Store` and `PartitionedStore` to derive from, and `Kind` to declare itself."""
+"""`Store` and `PartitionedStore`: what a store with a leader adds to `BaseStore`."""
 
 from __future__ import annotations
 
-import inspect
-import re
 from abc import abstractmethod
-from collections.abc import Callable, Iterable, Mapping, Sequence
-from dataclasses import dataclass, field, replace
-from pathlib import Path
-from typing import cast
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, replace
+from typing import ClassVar
 
 from holdfast.base.english import the
-from holdfast.base.errors import ExitCode, Refusal, Unknown
-from holdfast.base.plugins import Plugins
-from holdfast.base.waiting import Deadline
-from holdfast.discovery import namespace, workload
-from holdfast.failover import split_brain
-from holdfast.failover.base_store import BaseStore
-from holdfast.failover.external.store import OutsideStore
-from holdfast.failover.failover import Failover
-from holdfast.failover.led_store import Leadership, LedStore
-from holdfast.kube import Cluster
-from holdfast.profiles import Profile, stores
-from holdfast.profiles.section import Section
-from holdfast.profiles.stores import StoreSection
+from holdfast.base.errors import Unknown
+from holdfast.base.explanation import Complaint
+from holdfast.base.matchers import ComplaintMatcher, without_complaints
+from holdfast.base.waiting import Deadline, throughout
+from holdfast.failover.base_store import BaseStore, find_any_store, no_primary_skip
+from holdfast.faults.base import Fault
 from holdfast.scenario.guards.safety import MEMBER_QUERY_TIMEOUT_S
-from holdfast.scenario.injection.victim import Victim
-from holdfast.scenario.platform.store_abilities import ReadsMembers, ReadsPlaces
-from holdfast.scenario.platform.workloads import Pod, Workload
+from holdfast.scenario.platform.installation import Installation
+from holdfast.scenario.platform.store_abilities import EstimatesTakeover, ReportsSynchronousReplicas, SwitchesOver
+from holdfast.scenario.platform.workloads import Pod
 from holdfast.scenario.world import World
 from holdfast.verdicts.checkers import EXACTLY_ONCE
 from holdfast.verdicts.history import Checker
 from holdfast.verdicts.overlap import OneWriter
+from holdfast.verdicts.recovery_budget import NOT_DERIVED, RecoveryBudget
+
+_SECOND_PRIMARY_POLL_S = 1.0
 
 
-class Store(LedStore):
-    """A store in the cluster with one primary.
+@dataclass(frozen=True, slots=True)
+class Leadership:
+    """Which member is the primary at one moment, according to all members and their failover manager."""
+
+    seen: str  # a summary for messages
+    disputes: Sequence[Complaint]  # why it is not certain that there is exactly one primary
+    copies: int  # the number of replicas
+    gaps: Sequence[Complaint]  # what keeps a replica from taking over
+    leader: Pod | None = None
+    term: int = 0  # rises with each election or promotion; 0 if the store has no such number
+    partition: str = ""  # the partition that `leader` and `term` refer to, if each has its own leader
+    silent: Sequence[str] | None = None  # the members that did not respond; None if the store does not report them
+
+    def __str__(self) -> str:
+        return self.seen
+
+
+class Store(BaseStore):
+    """A store with one primary.
 
     A subclass implements `leadership`, `risks` and `write`, and has the ability `ReadsMembers` or `ReadsPlaces`.
     """
 
-    def incident(self, world: World) -> Failover:
-        """Record the store's state just before a fault. Raise Unknown if it has no primary."""
-        state = self.leadership(Deadline(MEMBER_QUERY_TIMEOUT_S))
-        if state.leader is None:
-            raise Unknown(f"{the(self.name)} has no primary before the fault: {state}")
-        incident = Failover(world, world.traffic, state.leader, state, noun=self.entry.noun, partition=state.partition)
-        if not self.entry.failover:
-            incident.missing = "missing after the restart"
-        return incident
+    # Whether pod labels mark the primary. Two programs may set them in turn, so one poll is not enough then.
+    has_primary_label: ClassVar[bool] = False
+    _settled = "one primary that every replica follows"
 
-    def split_brain_evidence(self, world: World) -> Sequence[str]:
-        """Return any evidence of split brain, from the confirmed writes and from polling the members for a while."""
-        return split_brain.find_split_brain_evidence(world)
+    @abstractmethod
+    def leadership(self, deadline: Deadline) -> Leadership:
+        """Query every member for its role. Raise AccessDenied if access is blocked.
+
+        If a member does not respond, add a message to `disputes` or `gaps` of the result.
+        """
+
+    def leading_pod(self) -> Pod:
+        """Return the primary. Raise Unknown if there is none."""
+        leadership = self.leadership(Deadline(MEMBER_QUERY_TIMEOUT_S))
+        if leadership.leader is None:
+            raise Unknown(f"{the(self.name)} has no primary: {leadership}")
+        return leadership.leader
+
+    def leading(self) -> str:
+        """Return the name of the primary."""
+        return self.leading_pod().name
+
+    def followers(self) -> list[Pod]:
+        """Return the ready replicas."""
+        leader = self.leading_pod()
+        return [pod for pod in self.ready_pods() if pod.uid != leader.uid]
+
+    def has_primary_among(self, pods: Sequence[Pod]) -> bool:
+        """Return whether one of these pods is the primary. Raise Unknown if the store has none."""
+        return self.leading() in [pod.name for pod in pods]
+
+    def unsettled(self, deadline: Deadline) -> Sequence[Complaint]:
+        """Describe any disagreement about who is primary, and any replicas that are missing or lagging."""
+        leadership = self.leadership(deadline)
+        return [*leadership.disputes, *leadership.gaps]
+
+    def try_out(self) -> Sequence[Complaint]:
+        """Log in to the members, and return any disagreement about who is primary. Raise AccessDenied if blocked.
+
+        The command `holdfast profile check` calls this.
+        """
+        return list(self.leadership(Deadline(MEMBER_QUERY_TIMEOUT_S)).disputes)
+
+    def outage_risks(self) -> Sequence[str]:
+        """Return why deleting every pod would lose the data. Without failover, only the primary's volume counts."""
+        if self.entry.failover or self.entry.min_pods == 1:
+            return self.ephemeral_data_risks(())
+        return self.ephemeral_data_risks([self.leading_pod()])
+
+    @property
+    def checkers(self) -> Sequence[Checker]:
+        """The consistency checks to run on the data that is read back: exactly once, and no split brain."""
+        return (*EXACTLY_ONCE, OneWriter())
+
+    def caught_up_members(self, world: World) -> list[Pod]:
+        """Wait until the replicas have caught up, and return the primary followed by them."""
+        leader = self.leading_pod()
+        replicas = [pod for pod in self.holders() if pod.uid != leader.uid]
+        self.await_caught_up(world, leader, replicas)
+        return [leader, *replicas]
+
+    def await_caught_up(self, world: World, leader: Pod, replicas: Sequence[Pod]) -> None:
+        """Wait until the replicas have applied all that the primary has. The writers have stopped by now."""
+        del leader, replicas
+        self.await_return(world)
+
+    def require_no_second_primary(self, seconds: float) -> None:
+        """Poll for this long, and raise Broken if the members ever disagree about who is primary."""
+        undisputed: ComplaintMatcher[Leadership] = without_complaints("one primary", lambda state: state.disputes)
+        throughout(self.leadership, undisputed, seconds, "A second primary has appeared", every=_SECOND_PRIMARY_POLL_S)
 
 
 class PartitionedStore(Store):
@@ -102,72 +169,29 @@ class PartitionedStore(Store):
         return not leaders or any(leader is None or leader.name in names for leader in leaders)
 
 
-@dataclass(frozen=True, slots=True)
-class Kind:
-    """Declares one technology.
+def store_of(system: Installation, noun: str) -> Store:
+    """Return the store that a word such as "database" refers to. Raise Skipped if its kind has no primary."""
+    store = find_any_store(system, noun)
+    if isinstance(store, BaseStore) and not isinstance(store, Store):
+        raise no_primary_skip(noun)
+    return store
 
-    Its key in a profile is the name of its folder, or of its entry point in the group `holdfast.stores`.
+
+def takeover_budget(store: Store) -> RecoveryBudget:
+    """Return how long replacing a hung primary can take, given the store's timeouts, or `NOT_DERIVED` if unknown."""
+    return store.takeover() if isinstance(store, EstimatesTakeover) else NOT_DERIVED
+
+
+def synchronous_replicas(store: Store) -> list[str]:
+    """Return the names of the synchronous replicas, which alone may be promoted. [] means that any replica may be."""
+    return store.synchronous() if isinstance(store, ReportsSynchronousReplicas) else []
+
+
+def switchover_fault(store: Store, leader: Pod, candidate: str, *, awaited: bool) -> Fault:
+    """Return a fault that asks the primary `leader` to hand over to the member named `candidate`.
+
+    With `awaited`, injecting it waits for the handover. Raise Unknown if the store does not support switchovers.
     """
-
-    title: str  # such as "PostgreSQL"
-    section: type[StoreSection]
-    store: type[BaseStore]
-    # For `holdfast discover`: whether a workload is of this technology, and the profile's entries for a namespace.
-    runs: Callable[[workload.DeclaredWorkload], object] = lambda _: False
-    discover: Callable[
-        [namespace.Namespace, Sequence[workload.DeclaredWorkload]], Iterable[workload.DiscoveredComponent]
-    ] = lambda *_: ()
-    # Custom resources that `discover` reads -> a pod label. A failed read is reported only if a pod has that label.
-    resources: Callable[[], Mapping[str, str]] = dict
-    promises: str = ""  # the folder of general features that `discover` proposes; empty: the noun
-    host_variable: str = ""  # the env variable by which applications usually find this database; a release breaks it
-    companions: Mapping[type[Section], type[Workload]] = field(default_factory=dict)
-    needs: Mapping[str, str] = field(default_factory=dict)  # attribute of the section -> meaning of @needs.<key>.<it>
-    # The needs that depend on the cluster -> a function that returns why the need is not met, or an empty string.
-    asks: Mapping[str, Callable[[Cluster, Profile], str]] = field(default_factory=dict)
-    steps: Sequence[Path] = ()  # files with steps for this technology
-    victims: Sequence[Victim] = ()  # targets of faults, in addition to those that every store has
-    words: Mapping[str, Mapping[str, object]] = field(default_factory=dict)  # parameter type -> word -> meaning
-    # The distributions that its `probe.py` and `queries.py` import in the observer, such as "pymongo>=4".
-    requires: Sequence[str] = ()
-    outside: type[OutsideStore] | None = None  # for an entry with `external`; its section must set `outside_keys`
-    # For the entries without a leader, where `has_leader` is a property of the section; `store` is for the others.
-    leaderless: type[BaseStore] | None = None
-
-    def __post_init__(self) -> None:
-        """Raise Refusal if the plugin's classes are inconsistent, which would otherwise fail during a fault."""
-        if remedy := self._remedy_for_mismatch():
-            raise Refusal(f"The plugin for {self.title} cannot be used.", remedy, ExitCode.USAGE)
-
-    def _remedy_for_mismatch(self) -> str:
-        """Return what the plugin's author must change, or an empty string if the plugin's classes are consistent."""
-        store = self.store.__name__
-        section = self.section.__name__
-
-        reserved_nouns = Profile.model_fields.keys() - KINDS.keys()
-        if not re.fullmatch("[a-z]+", self.section.noun) or self.section.noun in reserved_nouns:
-            return f'Set {section}.noun to one lowercase word that is not a profile key, such as "queue".'
-
-        leader_is_optional = isinstance(inspect.getattr_static(self.section, "has_leader"), property)
-        leaderless_has_leader = self.leaderless is not None and issubclass(self.leaderless, LedStore)
-        if leader_is_optional != (self.leaderless is not None) or leaderless_has_leader:
-            return (
-                "To support stores with and without a leader, "
-                f"make {section}.has_leader a property, and set `leaderless` to a BaseStore."
-            )
-        if (leader_is_optional or self.section.has_leader) != issubclass(self.store, LedStore):
-            return (
-                f"If the store has a leader, derive {store} from Store. "
-                "Otherwise derive it from BaseStore, and set has_leader = False."
-            )
-
-        for store_class in (self.store, self.leaderless):
-            if store_class and not issubclass(store_class, (ReadsMembers, ReadsPlaces)):
-                return f"Give {store_class.__name__} the method `stored` or `read_places`."
-
-        if (self.outside is None) != (self.section.outside_keys is None):
-            return f"For a store outside the cluster, set both {section}.outside_keys and `outside` of the Kind."
-        return ""
-
-
-KINDS = cast(Plugins[Kind], stores.KINDS)
+    if not isinstance(store, SwitchesOver):
+        raise Unknown(f"holdfast cannot ask {the(store.name)} for a switchover")
+    return store.switchover(leader, candidate, awaited=awaited)

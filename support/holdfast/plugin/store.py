@@ -46,16 +46,17 @@ from holdfast.facts.attach import attach_table
 from holdfast.facts.caveats import attach_caveat
 from holdfast.facts.folders import is_watch_run
 from holdfast.facts.inferences import attach_inference
+from holdfast.facts.redaction import mask_secrets
 from holdfast.failover.access import Access, access_denied, collect_all_problems
 from holdfast.failover.base_store import BaseStore, begin_writing, start_consumer, start_member_writer
 from holdfast.failover.credentials import password_of, read_unmasked_secret, require_hosts_in_cluster, tls_of
 from holdfast.failover.external.store import Identity, NoAnswer, OutsideStore
 from holdfast.failover.failover import Failover
-from holdfast.failover.led_store import Leadership
 from holdfast.failover.ledger import check_confirmed_data
 from holdfast.failover.primary_service import PrimaryService, ServiceBackends
 from holdfast.failover.setup_wait import await_no_problems
-from holdfast.failover.store import Kind, PartitionedStore, Store
+from holdfast.failover.store import Leadership, PartitionedStore, Store
+from holdfast.failover.store_kind import Kind
 from holdfast.failover.switchover import Switchover
 from holdfast.failover.writers import EndpointWriters
 from holdfast.findings import rules
@@ -74,7 +75,6 @@ from holdfast.profiles.stores import Server, StoreSection
 from holdfast.profiles.tls import ClientTls, section_from_boolean
 from holdfast.profiles.values import Credential, Name, NameOrEmpty, NamespaceName, Quantity, SecretKey, SecretKeyOrEmpty
 from holdfast.profiles.workload import OperatorResource, WorkloadSection
-from holdfast.report.redaction import mask_secrets
 from holdfast.scenario.guards.safety import MEMBER_QUERY_TIMEOUT_S
 from holdfast.scenario.judging.blame import record_causes, suggested_fixes
 from holdfast.scenario.judging.judgement import MeasuredEndpoint

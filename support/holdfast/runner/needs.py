@@ -13,7 +13,7 @@ from holdfast.checks.failure_domains import why_no_zones
 from holdfast.clusters import lab
 from holdfast.clusters.base import ClusterProvider
 from holdfast.failover.external import opt_in
-from holdfast.failover.store import KINDS
+from holdfast.failover.store_kind import KINDS
 from holdfast.faults import volumes
 from holdfast.faults.drain import why_no_drain
 from holdfast.faults.node_agent.fault import why_no_agent

@@ -6,7 +6,7 @@ from collections.abc import Callable, Mapping, Sequence
 from datetime import UTC, datetime
 from typing import Any
 
-from holdfast.failover.store import KINDS
+from holdfast.failover.store_kind import KINDS
 from holdfast.profiles import Profile
 from holdfast.profiles.subject import narrow_profile
 from holdfast.runner.feature_targets import target_of_feature

@@ -34,7 +34,7 @@ from holdfast.checks.web import visitors
 from holdfast.checks.workloads import rollout
 from holdfast.failover import failures as store_failures
 from holdfast.failover import step_vocabulary
-from holdfast.failover.store import KINDS
+from holdfast.failover.store_kind import KINDS
 from holdfast.journeys import step_text
 from holdfast.profiles import GENERAL_FOLDERS, Profile, known_profiles, load_profile, profile_names
 from holdfast.profiles.stores import QUEUE, nouns_of

@@ -113,7 +113,8 @@ class ControlWorld:
         dummy.data_member_count = entry.min_pods
         dummy.checkers, dummy.read_places = EXACTLY_ONCE, lambda _: ()
         for name in _REAL_STORE_METHODS:
-            setattr(dummy, name, partial(getattr(kind, name), dummy))
+            if hasattr(kind, name):
+                setattr(dummy, name, partial(getattr(kind, name), dummy))
 
     def the(self, kind: type, name: str = "") -> Any:
         """The store of this name, or of this kind; any other part is a dummy."""

@@ -239,6 +239,6 @@ def test_polls_do_not_synchronise_with_a_flapping_label(monkeypatch: pytest.Monk
 
 def test_no_database_is_failed_over_while_its_label_flaps(monkeypatch: pytest.MonkeyPatch) -> None:
     world = flapping(monkeypatch)
-    monkeypatch.setattr("holdfast.failover.failover.LedStore", type(world.installation.database))
+    monkeypatch.setattr("holdfast.failover.failover.Store", type(world.installation.database))
     with raises_explained(Broken, headline="agree on a single primary"):
         prepare_failover(world, "database")

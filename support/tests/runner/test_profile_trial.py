@@ -17,7 +17,7 @@ from holdfast.clusters.existing import ExistingProvider
 from holdfast.commands.profile_check import connection_tests
 from holdfast.commands.profile_check.check import ProfileCheckResult
 from holdfast.commands.profile_check.connection_tests import add_connection_results, try_install_observer
-from holdfast.failover.led_store import LedStore
+from holdfast.failover.store import Store
 from holdfast.findings import rules
 from holdfast.findings.finding import as_findings
 from holdfast.observer import install, rollout
@@ -104,7 +104,7 @@ def test_checks_that_time_out_are_counted_and_not_called_healthy(
 
 def store(monkeypatch: pytest.MonkeyPatch, try_out: Any, *risks: str) -> None:
     found = as_findings(risks, rules.UNSAFE_SETTING, "PG-104")
-    made = mock.Mock(LedStore, try_out=try_out, leading=lambda: "orders-0", findings=lambda _: found)
+    made = mock.Mock(Store, try_out=try_out, leading=lambda: "orders-0", findings=lambda _: found)
     monkeypatch.setattr(connection_tests, "find_any_store", lambda *_: made)
 
 

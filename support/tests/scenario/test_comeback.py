@@ -18,6 +18,7 @@ from holdfast.checks import full_recovery
 from holdfast.checks.full_recovery import assert_fully_recovered
 from holdfast.clients.sql import SqlError
 from holdfast.failover import failover, ledger, split_brain
+from holdfast.failover.failover import new_incident
 from holdfast.faults.pods import PodDeleted
 from holdfast.scenario.injection import injector as fault_injection
 from holdfast.scenario.injection.injector import injector, recovery_tracker_of
@@ -115,7 +116,7 @@ class Story(Members):
 
     def strike(self, fault: Any = None) -> None:
         store = self.world.the(PostgresStore)
-        self.world.incident = store.incident(self.world).strike(fault or store.lost(store.leading_pod()))
+        self.world.incident = new_incident(self.world, store).strike(fault or store.lost(store.leading_pod()))
 
     def writes_again(self, limit: float = 30) -> None:
         failover.require_writes_resume(self.world, "database", limit)

@@ -8,8 +8,7 @@ import pytest
 
 from holdfast.base.errors import Unknown
 from holdfast.failover.base_store import start_consumer, start_member_writer
-from holdfast.failover.led_store import switchover_fault
-from holdfast.failover.store import Store
+from holdfast.failover.store import Store, switchover_fault
 from holdfast.findings import rules
 from holdfast.findings.finding import Stops
 from holdfast.scenario.platform import store_abilities

@@ -9,7 +9,7 @@ import pytest
 
 from holdfast.base.errors import AccessDenied, Refusal, Skipped
 from holdfast.base.waiting import Deadline
-from holdfast.failover.led_store import LedStore
+from holdfast.failover.store import Store
 from holdfast.faults.crashes import PodsKilled
 from holdfast.scenario.guards.safety import require_safe_fault
 from support.tests.explained import raises_explained
@@ -58,7 +58,7 @@ def lab(trio: MysqlLab) -> MysqlLab:
 
 def test_galera_has_no_leader_and_must_be_declared_in_the_profile(lab: MysqlLab) -> None:
     store = lab.store(galera=True)
-    assert (isinstance(store, LedStore), store.try_out(), codes(store)) == (False, [], [])
+    assert (isinstance(store, Store), store.try_out(), codes(store)) == (False, [], [])
     with raises_explained(AccessDenied, remedy="Set `galera: true`"):
         lab.store().try_out()
 

@@ -13,8 +13,9 @@ from holdfast.base.errors import Refusal, Skipped, Unknown
 from holdfast.base.limits import Limits
 from holdfast.failover import failover, ledger
 from holdfast.failover.base_store import ReadPlace
-from holdfast.failover.led_store import Leadership
-from holdfast.failover.store import Kind, PartitionedStore
+from holdfast.failover.failover import new_incident
+from holdfast.failover.store import Leadership, PartitionedStore
+from holdfast.failover.store_kind import Kind
 from holdfast.findings.finding import Stops
 from holdfast.findings.printing import fixes
 from holdfast.scenario.incident import WorkloadIncident
@@ -57,7 +58,7 @@ def world(toy, monkeypatch):
         traffic.run.marks = {"before": written[14].end}
         fake_world = SimpleNamespace(installation=system, suite=SimpleNamespace(limits=Limits()), traffic=traffic)
         fake_world.eventually, fake_world.things = lambda look, *_: look(None), Things()
-        fake_world.incident = store.incident(fake_world)
+        fake_world.incident = new_incident(fake_world, store)
         fake_world.incident.injection = SimpleNamespace(
             before="before", after="", ended="", fault=SimpleNamespace(seconds=0)
         )
@@ -174,9 +175,12 @@ def test_faults_aim_at_the_first_partition_and_guards_at_the_leaders_of_all():
             return {"p0": Leadership("", [], 2, [], pods[0], 4), "p1": Leadership("", [], 2, ["behind"], pods[1], 7)}
 
     log = Log(
-        SimpleNamespace(profile=SimpleNamespace(entry=lambda _: SimpleNamespace(noun="log", failover=True))), "log"
+        SimpleNamespace(
+            profile=SimpleNamespace(entry=lambda _: SimpleNamespace(has_pods=True, noun="log", failover=True))
+        ),
+        "log",
     )
-    incident = log.incident(SimpleNamespace(traffic=None))
+    incident = new_incident(SimpleNamespace(traffic=None), log)
     assert (incident.leader, incident.partition, incident.term) == (pods[0], "p0", 4)
     assert log.unsettled(None) == ["p1: behind"]
     assert [log.has_primary_among([pod]) for pod in pods] == [True, True, False]

@@ -16,7 +16,7 @@ from holdfast.checks.workloads.hung_pod import ready_endpoint_ips
 from holdfast.checks.workloads.replacement import start_counting_requests
 from holdfast.clients.answers import cause_of
 from holdfast.facts.attach import attach_table
-from holdfast.failover.store import KINDS
+from holdfast.failover.store_kind import KINDS
 from holdfast.faults import means
 from holdfast.faults.base import Injection, Marker
 from holdfast.faults.releases import RolloutFault, is_rolled_out

@@ -23,7 +23,7 @@ from holdfast.commands.profile_check.check import ProfileCheckResult
 from holdfast.discovery.namespace import Namespace
 from holdfast.facts.redaction import redact
 from holdfast.failover.base_store import find_any_store
-from holdfast.failover.led_store import LedStore
+from holdfast.failover.store import Store
 from holdfast.findings import rules
 from holdfast.findings.finding import Finding
 from holdfast.journeys import script
@@ -205,7 +205,7 @@ def _test_entry(
         store = find_any_store(system, suite.profile.stores[name].noun)
         if problems := store.try_out():
             return problems, ""
-        if isinstance(store, LedStore):
+        if isinstance(store, Store):
             facts.primaries[name] = store.leading()
         if facts.namespace and not suite.profile.shared_name(name):
             store.namespace_objects = facts.namespace

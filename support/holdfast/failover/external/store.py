@@ -15,7 +15,7 @@ from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
 from holdfast.failover.access import access_denied
 from holdfast.failover.base_store import find_any_store
-from holdfast.failover.led_store import Leadership, LedStore
+from holdfast.failover.store import Leadership, Store
 from holdfast.findings.finding import Finding, Rule, Stops
 from holdfast.observer.install import NAMESPACE
 from holdfast.profiles.external import External
@@ -67,7 +67,7 @@ class Identity:
         return f"{self.server}, {'a primary' if self.primary else 'read-only'}"
 
 
-class OutsideStore(LedStore, ReadsPlaces, RemovesTestData):
+class OutsideStore(Store, ReadsPlaces, RemovesTestData):
     """A store whose entry in the profile has `external`. Every method that needs a pod raises Skipped.
 
     A subclass implements `identify`, `risks`, `start_writers`, `read_back` and `remove_own_data`.
@@ -305,7 +305,7 @@ def outside_store_of(world: World, noun: str) -> OutsideStore:
     return store
 
 
-def require_primary_at_address(store: LedStore) -> None:
+def require_primary_at_address(store: Store) -> None:
     """Raise Broken unless every new connection to the store's address reaches the same primary."""
     if not isinstance(store, OutsideStore):
         raise Skipped(f"this applies only to external stores, and the {store.entry.noun} runs in the cluster")

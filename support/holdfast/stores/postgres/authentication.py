@@ -25,7 +25,9 @@ _REMEDIES = {
         "CREATE DATABASE {database} OWNER {user}; or correct `account.database`."
     ),
     r"permission denied for database": "GRANT CONNECT ON DATABASE {database} TO {user};",
-    r"server does not support SSL": "Enable TLS on the server. To send the password without TLS, set `tls: false` in the profile.",
+    r"server does not support SSL": (
+        "Enable TLS on the server. To send the password without TLS, set `tls: false` in the profile."
+    ),
     r"pg_hba\.conf|certificate|authentication (failed|method)": (
         "Put this line at the top of pg_hba.conf: host {database} {user} <the pods' CIDR> scram-sha-256"
     ),

@@ -156,10 +156,7 @@ class RabbitMq(
 
     def incident(self, world: World) -> Failover:
         """Record the queue's leader just before a fault, and return the object that tracks the failover."""
-        generic = super().incident(world)
-        return _QueueFailover(
-            world, world.traffic, generic.leader, generic.before, noun=generic.noun, partition=generic.partition
-        )
+        return _QueueFailover.before_fault(world, self)
 
     def has_primary_among(self, pods: Sequence[Pod]) -> bool:
         """Return True unless `pods` is empty, because any server may lead a queue that the profile does not list."""

@@ -3,13 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from contextlib import suppress
 from ipaddress import ip_network
 from urllib.parse import urlsplit
 
-from holdfast.plugin.checks import Forbidden
 from holdfast.plugin.discovery import Json
-from holdfast.plugin.faults import Cluster
+from holdfast.plugin.faults import ApiError, Cluster
 from holdfast.plugin.kube import find
 from holdfast.plugin.restore import namespace_peer, reject_restore
 from holdfast.stores.postgres.restore.ways.cnpg.section import AllowedNetwork
@@ -25,9 +23,7 @@ def api_server_egress(cluster: Cluster, configured: Sequence[AllowedNetwork]) ->
     """
     if configured:
         return _egress_rules(configured)
-    endpoint_slice: Json = {}
-    with suppress(Forbidden):
-        endpoint_slice = find(cluster, "endpointslices", "kubernetes", "default")
+    endpoint_slice = _find_if_allowed(cluster, "endpointslices", "kubernetes", "default")
     addresses: list[str] = []
     for endpoint in endpoint_slice.get("endpoints") or []:
         addresses.extend(str(ip_network(address)) for address in endpoint["addresses"])
@@ -65,12 +61,20 @@ def archive_egress(
     return url, rules
 
 
+def _find_if_allowed(cluster: Cluster, kind: str, name: str, namespace: str) -> Json:
+    try:
+        return find(cluster, kind, name, namespace)
+    except ApiError as error:
+        if error.status != 403:
+            raise
+        return {}
+
+
 def _find_service(cluster: Cluster, live_namespace: str, host: str) -> Json:
     """Return the Service that a host name refers to, or an empty dict if there is none or it may not be read."""
     name, *rest = host.split(".")
     if name and rest[1:2] in ([], ["svc"]):
-        with suppress(Forbidden):
-            return find(cluster, "services", name, rest[0] if rest else live_namespace)
+        return _find_if_allowed(cluster, "services", name, rest[0] if rest else live_namespace)
     return {}
 
 
