@@ -97,12 +97,12 @@ def test_a_rollout_is_refused_if_the_store_would_lose_its_data(
 def test_a_store_may_refuse_faults_that_wait_for_its_pods_to_terminate(
     servers: LocalRedis, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    def refuse(_: object, pods: Any) -> None:
+    def refuse(pods: Any) -> None:
         raise Refusal(f"{pods[0].name} would not end.", "", ExitCode.UNSAFE_TARGET)
 
-    monkeypatch.setattr("holdfast.stores.redis.kind.RedisStore.demand_evictable", refuse)
     monkeypatch.setattr("holdfast.scenario.guards.safety.blocking_findings", lambda *_: [])
     world = watched(servers, "")
+    world.installation.cache.demand_evictable = refuse  # not on the class, whose abilities `isinstance` would cache
     judged(
         world,
         NodeDrained(fake(run="run", source=None), "one", STORES_NAMESPACE, ["redis-0"], 60),
