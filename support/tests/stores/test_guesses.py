@@ -48,7 +48,7 @@ def test_a_redis_setting_that_a_script_chooses_is_a_guess(script: str, guessed: 
 def test_only_a_setting_that_was_read_fails_a_check(members: PostgresServers, tmp_path: Path) -> None:
     database: Any = members.scenario_in(namespace(), tmp_path).installation.database
     database.manifest_findings = [rules.UNLOGGED.found("read"), as_guess(rules.UNLOGGED.found("guessed"))]
-    assert database.findings(Deadline(HUNG_S), Stops.PRIMARY) == ["read"]
+    assert [finding.text for finding in database.findings(Deadline(HUNG_S), Stops.PRIMARY)] == ["read"]
 
 
 @pytest.mark.servers

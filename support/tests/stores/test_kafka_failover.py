@@ -90,7 +90,7 @@ def test_unreplicated_messages_are_lost_with_the_leader_and_the_cause_is_reporte
         "kafka-acks",
         "kafka-unclean-election",
     ]
-    assert "the quorum has only 1" in kafka.why_down()[0]
+    assert "the quorum has only 1" in str(kafka.why_down()[0])
     traffic = kafka.write()
     consumer, leader, replicated = start_test_consumer(kafka, traffic), kafka.leading_pod(), traffic.run.next_ok()
     wait_until(lambda: consumer.attempt().consumed, "the first message is on both brokers")

@@ -200,7 +200,7 @@ def test_a_w1_write_is_rolled_back_and_the_cause_is_reported(three):
     three.signal(0, SIGSTOP)
     three.start((1, 2), *three.options)
     three.elect(three.most_up_to_date((1, 2)))
-    assert "mongo-0 does not respond" in " ".join(weak.unsettled(NOW))
+    assert "mongo-0 does not respond" in " ".join(map(str, weak.unsettled(NOW)))
     three.signal(0, SIGCONT)
     weak.system.observer.within = 20
     assert [stored(weak, pod) for pod in await_healthy(weak).caught_up_members(three.world)] == [[], [], []]
@@ -297,7 +297,7 @@ def test_the_vote_of_a_deleted_arbiter_is_reported_until_it_is_removed(mongo):
 
     mongo.signal(3, SIGKILL)
     wait_until(lambda: rules.VOTER_WITHOUT_POD in codes(store.other_risks()), "the dead voter is reported")
-    assert store.other_risks()[0].startswith(f"{mongo.host(3)} has one of 4 votes")
+    assert store.other_risks()[0].text.startswith(f"{mongo.host(3)} has one of 4 votes")
 
     config = mongo.admin(0, {"replSetGetConfig": 1})["config"]
     config.update(members=config["members"][:3], version=config["version"] + 1)  # what rs.remove() does

@@ -70,9 +70,9 @@ def test_a_password_that_is_not_cached_is_sent_without_native_packages(
 def test_rows_are_replicated_and_semi_sync_settings_have_their_new_names(lab: MysqlLab) -> None:
     world = lab.scenario(**OPERATED)
     store: Any = world.installation.database
-    assert "rpl_semi_sync_source_enabled = OFF" in store.risks(None)[0]
+    assert "rpl_semi_sync_source_enabled = OFF" in str(store.risks(None)[0])
     with lab.set(rpl_semi_sync_source_enabled=1, rpl_semi_sync_source_wait_no_replica=0):
-        assert any("rpl_semi_sync_source_wait_no_replica = OFF" in risk for risk in store.risks(None))
+        assert any("rpl_semi_sync_source_wait_no_replica = OFF" in str(risk) for risk in store.risks(None))
     traffic = store.write()
     assert write(traffic) == ("ok", "orders-0")
     assert [len(store.stored(pod, traffic)) for pod in store.caught_up_members(world)] == [1, 1]

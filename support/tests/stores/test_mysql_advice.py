@@ -24,7 +24,7 @@ def test_set_global_does_not_lift_the_guard_but_a_start_option_does(lab):
     lab.do("SET GLOBAL sync_binlog = 1")
     (finding,) = lab.store().risks(Deadline(1))
     assert finding.rule is rules.BINLOG_NOT_FLUSHED
-    assert "comes from SET GLOBAL" in finding
+    assert "comes from SET GLOBAL" in finding.text
 
     lab.kill(0)
     lab.start(0, "--log-bin=bin", "--sync-binlog=1")

@@ -239,7 +239,7 @@ def test_myisam_application_tables_are_reported_if_visible(lab: MysqlLab, monkey
     lab.do("CREATE TABLE my_shop.carts (id INT) ENGINE = MyISAM")
     try:
         (finding,) = lab.store({"user": "app", "database": "my_shop"}).risks(Deadline(10))
-        assert (finding.rule.code, "my_shop.carts (MyISAM)" in finding) == ("mysql-tables-not-innodb", True)
+        assert (finding.rule.code, "my_shop.carts (MyISAM)" in finding.text) == ("mysql-tables-not-innodb", True)
         assert (lab.store({"user": "lister"}).risks(None), caveats) == ([finding], [])
         assert (lab.store().risks(None), "GRANT REFERENCES ON *.* TO 'holdfast'" in caveats[0]) == ([], True)
     finally:

@@ -173,7 +173,8 @@ def test_queues_of_other_virtual_hosts_are_checked_or_counted(brokers, make_stor
         assert codes(make_store().other_risks()) == ["rabbitmq-unseen-queues"]
         brokers.call("PUT", "permissions/theirs/holdfast", configure="^$", write="^$", read="^$")
         wait_until(
-            lambda: 'jobs in the virtual host "theirs"' in "".join(make_store().risks(Deadline(1))), "it is counted"
+            lambda: 'jobs in the virtual host "theirs"' in "".join(map(str, make_store().risks(Deadline(1)))),
+            "it is counted",
         )
         assert make_store().other_risks() == []
 

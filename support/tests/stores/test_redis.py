@@ -58,7 +58,7 @@ def test_an_append_only_file_outside_a_persistent_volume_is_a_risk(tmp_path: Pat
             {"name": "data", "emptyDir": {}}
         ]
         (risk,) = system.cache.risks(Deadline(1))
-    assert risk.startswith("redis-1 does not keep its append-only file on a persistent volume")
+    assert str(risk).startswith("redis-1 does not keep its append-only file on a persistent volume")
 
 
 def test_the_settings_check_is_inconclusive_without_a_ready_server(tmp_path: Path) -> None:

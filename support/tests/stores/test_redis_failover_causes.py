@@ -56,7 +56,7 @@ def failover_of(world, traffic=None):
 def test_a_dead_member_is_blamed_until_the_sentinel_is_reset(servers, settings, expected):
     world = with_sidecar(servers, settings)
     (cause,) = failover_of(world).downtime_causes(30)
-    assert expected in cause
+    assert expected in cause.text
     assert [finding.rule.code for finding in world.blamed_findings] == [DEAD_MEMBERS]
     cache = world.installation.cache
     assert cause in cache.findings(Deadline(10))
