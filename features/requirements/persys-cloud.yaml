@@ -13,7 +13,7 @@
 #
 # Keys:
 #   limit     the business limit, never scaled; if it depends on the platform's settings, the formula follows it
-#   limit_in_words  optional: the limit in plain sentences, for the manual. `limit` keeps its released words, because
+#   limit_in_words  optional: the limit in plain sentences, for the manual. `limit` never changes its words, because
 #             results.json exports it. Change both together.
 #   refusal   the negative case: what must be rejected or must not count as a pass; if the promise is itself about
 #             rejecting something, what must still work

@@ -4,7 +4,7 @@
 # Keys:
 #   evidence  the independent observations that prove the promise
 #   limit     the default; a profile may override it (`limits`) with a reason, which the report shows
-#   limit_in_words  optional: the limit in plain sentences, for the manual. `limit` keeps its released words, because
+#   limit_in_words  optional: the limit in plain sentences, for the manual. `limit` never changes its words, because
 #             results.json exports it. Change both together.
 #   harm      none | disruptive (runs alone, and is reverted) | destructive (data is lost if the promise is broken)
 #   judged_by if a scenario tests several promises: phrases from the Then steps that check this one; the lowest id wins.

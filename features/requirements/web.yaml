@@ -10,7 +10,7 @@
 #   source    `general` = a promise that every website makes to its customers
 #   evidence  the independent observations that prove the promise
 #   limit     the default; a profile may override it (`limits`) with a reason, which the report shows
-#   limit_in_words  optional: the limit in plain sentences, for the manual. `limit` keeps its released words, because
+#   limit_in_words  optional: the limit in plain sentences, for the manual. `limit` never changes its words, because
 #             results.json exports it. Change both together.
 #   refusal   the negative case: what must be rejected or must not count as a pass; if the promise is itself about
 #             rejecting something, what must still work

@@ -448,7 +448,7 @@ def _parser() -> argparse.ArgumentParser:
         "page", nargs="?", metavar="NAME", help="the page to print as Markdown, such as `tutorial` or `troubleshoot`"
     )
     upgrade = command(
-        "upgrade", "update profiles, features and imports written for an earlier release, with backups", _upgrade
+        "upgrade", "update profiles and features written for an earlier release, with backups", _upgrade
     )
     upgrade.add_argument("paths", nargs="*", type=Path, metavar="PATH", help="files or folders (default: workspace)")
     upgrade.add_argument("--dry-run", action="store_true", help="only show what would change")

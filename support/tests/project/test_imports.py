@@ -57,7 +57,17 @@ _MAY_IMPORT_MIGRATIONS = {
     "holdfast/profiles/files.py": "the path of a profile",
     "holdfast/report/changes.py": "outcomes.json",
     "holdfast/report/verdict.py": "results",
+    "holdfast/runner/suggestions.py": "the message for an undefined step",
 }
+# They say what `holdfast upgrade` is for.
+_MAY_MENTION_RELEASES = (_MIGRATIONS, "holdfast/commands/upgrade/", "holdfast/cli.py", "holdfast/runner/suggestions.py")
+# "Released" alone is no sign: a platform releases versions, locks and stock too.
+_RELEASE_MENTION = re.compile(
+    r"\b(?:c1a437c|15a9604|16cc32e4|92e8eda2|c32943d3|(?:releases?|before) 0\.\d"
+    r"|(?:earlier|older|old|former|previous) releases?"
+    r"|released (?:name|word|text|title|step|method|field|default|plugin|profile))",
+    re.IGNORECASE,
+)
 # The words that people use for any website, such as "the shop".
 _WORDINGS = tuple(f"holdfast/runner/wording/{table}.yaml" for table in ("synonyms", "offers"))
 _FOR_MANAGERS = "holdfast/plugin/postgres.py"
@@ -299,6 +309,14 @@ def migrations_outside_loaders(files: Files) -> Iterator[str]:
             yield f"{path} imports {imported}"
 
 
+def mentions_of_releases(files: Files) -> Iterator[str]:
+    for path, text in files.items():
+        is_product = path.startswith(("holdfast", "steps/", "plugins/")) and "/tests/" not in path
+        if is_product and not path.startswith(_MAY_MENTION_RELEASES):
+            prose = re.sub(r"\s*\n[\s#]*", " ", text)
+            yield from (f"{path} mentions {words!r}" for words in _RELEASE_MENTION.findall(prose))
+
+
 Rule = Callable[[Files], Iterator[str] | list[str]]
 _BREACHES: list[tuple[Rule, str, str]] = [
     (without_layer, "holdfast/backups/restore.py", ""),
@@ -336,6 +354,9 @@ _BREACHES: list[tuple[Rule, str, str]] = [
     (upward_imports, "holdfast/failover/new.py", "from holdfast.plugin.store import Unknown"),
     (migrations_outside_loaders, "holdfast/runner/new.py", "from holdfast.migrations import titles"),
     (migrations_outside_loaders, "steps/new_steps.py", "from holdfast import migrations"),
+    (mentions_of_releases, "holdfast/report/new.py", "# as an earlier\n# release stored it"),
+    (mentions_of_releases, "holdfast_examples/svetu/binding/new.py", "# the cell of 15a9604"),
+    (mentions_of_releases, "steps/new_steps.py", "old = new  # its released name, from release 0.1"),
     (named_examples, "holdfast/checks/web/new.py", "# as in hello-dd"),
     (named_examples, "holdfast/checks/web/new.py", "class ShopPage: ..."),
     (named_examples, "holdfast/runner/new.yaml", "promise: JS-503"),
