@@ -20,7 +20,8 @@ from cryptography.hazmat.primitives.asymmetric import rsa
 from psycopg.rows import DictRow, dict_row
 from ref_processes import HTTP_CLIENT, Postgres, Program
 from ref_testing import COMMON, LOOPBACK_IP, PYTHON, free_port, image_environment, until
-from small_sidecar import Sidecar
+
+from holdfast_examples.bud_stack.tests.small_sidecar import Sidecar
 
 HOME = Path(__file__).parents[1]
 OWNERS = ("budapp", "budcluster", "budmetrics")

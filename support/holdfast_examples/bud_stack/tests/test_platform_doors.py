@@ -10,12 +10,12 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from real_platform import PASSWORD, Platform
 
 from holdfast.base.errors import Refusal
 from holdfast.profiles import load_profile
 from holdfast_examples.bud_stack.binding import stored
 from holdfast_examples.bud_stack.binding.platform import platform_of
+from holdfast_examples.bud_stack.tests.real_platform import PASSWORD, Platform
 from holdfast_examples.common.tests.local_system import PASSED, Json, LocalSystem
 from holdfast_examples.common.tests.local_system import shipped_steps as shipped_steps
 from holdfast_examples.common.tests.scenario_coverage import promises_by_coverage, published, scenarios, unmet_needs

@@ -13,9 +13,9 @@ from typing import Any
 import pytest
 from bud_stack import sim
 from bud_stack.cluster.kubernetes import UNITS, parse_quantity
-from real_platform import NOWHERE, OPERATOR, PASSWORD, Platform
 from ref_testing import until
 
+from holdfast_examples.bud_stack.tests.real_platform import NOWHERE, OPERATOR, PASSWORD, Platform
 from support.tests.marks import marks_tests
 
 # A running model, as if it had been deployed.

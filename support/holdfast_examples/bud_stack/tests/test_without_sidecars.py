@@ -14,9 +14,9 @@ from typing import Any
 import pytest
 import yaml
 from bud_stack import direct, messages, sidecar
-from real_platform import HOME, NOWHERE, OPERATOR, Platform
 from ref_testing import PYTHON, until
 
+from holdfast_examples.bud_stack.tests.real_platform import HOME, NOWHERE, OPERATOR, Platform
 from support.tests.marks import marks_tests
 
 GROUP = "budapp"

@@ -12,10 +12,10 @@ from pathlib import Path
 import grpc
 import httpx
 import pytest
-from conftest import Program
 from ref_processes import FaultProxy, unique_loopback_address
 from ref_testing import free_port, until
 
+from holdfast_examples.common.tests.conftest import Program
 from support.tests.marks import marks_tests
 
 ADDRESS = unique_loopback_address()

@@ -7,9 +7,10 @@ from collections.abc import Callable
 
 import grpc
 import pytest
-from conftest import Program
 from grpc_health.v1 import health_pb2, health_pb2_grpc
 from ref_testing import free_port, until
+
+from holdfast_examples.common.tests.conftest import Program
 
 pytestmark = pytest.mark.servers
 

@@ -8,8 +8,9 @@ import socket
 from collections.abc import Callable
 
 import pytest
-from conftest import Program
 from ref_testing import PROCESS_TIMEOUT_S, until
+
+from holdfast_examples.common.tests.conftest import Program
 
 pytestmark = pytest.mark.process
 

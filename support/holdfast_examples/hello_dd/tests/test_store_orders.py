@@ -8,7 +8,7 @@ from uuid import uuid4
 import pytest
 from ref_testing import until
 
-pytest_plugins = ["real_store"]
+pytest_plugins = ["holdfast_examples.hello_dd.tests.real_store"]
 # Unconfirmed orders that may still hold stock.
 OPEN = "SELECT order_id FROM orders.orders WHERE status = 'PENDING' OR (status <> 'CONFIRMED' AND NOT compensated)"
 # The reserved quantity according to the product, its stock transactions and its confirmed orders.

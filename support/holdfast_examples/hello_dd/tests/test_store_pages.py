@@ -8,7 +8,7 @@ import httpx
 import pytest
 from ref_testing import until
 
-pytest_plugins = ["real_store"]
+pytest_plugins = ["holdfast_examples.hello_dd.tests.real_store"]
 PAGE_S = 2.0  # a promise to customers
 
 

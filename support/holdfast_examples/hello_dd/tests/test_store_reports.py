@@ -7,7 +7,7 @@ from datetime import UTC, datetime, timedelta
 import pytest
 from ref_testing import until
 
-pytest_plugins = ["real_store"]
+pytest_plugins = ["holdfast_examples.hello_dd.tests.real_store"]
 BEGUN = datetime.now(UTC).date()  # when the tests were collected: they may run on past midnight
 ORDER = {"reportType": "inventory_summary", "startDate": str(BEGUN), "endDate": str(BEGUN + timedelta(days=1))}
 REPORT_S = 60  # a promise

@@ -9,7 +9,6 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from real_cloud import Cloud, create_certificate
 
 from holdfast.base.errors import Refusal, Skipped
 from holdfast.profiles import load_profile
@@ -20,6 +19,7 @@ from holdfast_examples.persys_cloud.binding.cloud import cloud_of
 from holdfast_examples.persys_cloud.binding.installation import PersysCloud
 from holdfast_examples.persys_cloud.binding.operating import leader_election, order_traffic
 from holdfast_examples.persys_cloud.binding.workloads import kinds
+from holdfast_examples.persys_cloud.tests.real_cloud import Cloud, create_certificate
 from support.tests.marks import marks_tests
 
 HOME = Path(__file__).parents[1]

@@ -12,10 +12,10 @@ from urllib.parse import urlsplit
 
 import httpx
 import pytest
-from real_cloud import JOB, SERVERS, Cloud
 from ref_processes import HTTP_CLIENT
 from ref_testing import until
 
+from holdfast_examples.persys_cloud.tests.real_cloud import JOB, SERVERS, Cloud
 from support.tests.marks import marks_tests
 
 ORDER = "/workloads/schedule"

@@ -17,12 +17,12 @@ import httpx
 import psycopg
 import pytest
 import yaml
-from market_customers import INVITED, PUBLIC, token
 from psycopg.rows import DictRow, dict_row
 from ref_processes import HTTP_CLIENT, FaultProxy, Postgres, Program, unique_loopback_address
 from ref_testing import LOOPBACK_IP, PYTHON, free_port, image_environment, until
 from svetu import listings_pb2 as rpc
 
+from holdfast_examples.svetu.tests.market_customers import INVITED, PUBLIC, token
 from support.tests.marks import marks_tests
 
 HOME = Path(__file__).parents[1]

@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 import pytest
-from market_customers import INVITED, ORDINARY
 from ref_testing import until
 
-pytest_plugins = ["real_market"]
+from holdfast_examples.svetu.tests.market_customers import INVITED, ORDINARY
+
+pytest_plugins = ["holdfast_examples.svetu.tests.real_market"]
 ORPHANS = """
 SELECT id FROM listing_images WHERE listing_id NOT IN (SELECT id FROM {0}) UNION ALL
 SELECT id FROM listing_attributes WHERE listing_id NOT IN (SELECT id FROM {0})"""

@@ -7,7 +7,6 @@ from typing import Any
 
 import pytest
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
-from market_customers import KEY
 
 from holdfast.base.errors import Skipped
 from holdfast.profiles import load_profile
@@ -17,8 +16,9 @@ from holdfast_examples.common.tests.local_system import shipped_steps as shipped
 from holdfast_examples.common.tests.scenario_coverage import promises_by_coverage, published, scenarios, unmet_needs
 from holdfast_examples.svetu.binding import breaker, customers, rollout, routing_logs, visits
 from holdfast_examples.svetu.binding.market import market_of
+from holdfast_examples.svetu.tests.market_customers import KEY
 
-pytest_plugins = ["real_market"]
+pytest_plugins = ["holdfast_examples.svetu.tests.real_market"]
 
 EXAMPLE, PUBLISHED = load_profile("svetu"), published("svetu")
 # The example's health endpoint has a different path from the real marketplace's.

@@ -10,11 +10,12 @@ from uuid import uuid4
 
 import psycopg
 import pytest
-from market_customers import INVITED, ORDINARY, STAFF
 from ref_processes import LossyProxy
 from ref_testing import LOOPBACK_IP, PYTHON, free_port, until
 
-pytest_plugins = ["real_market"]
+from holdfast_examples.svetu.tests.market_customers import INVITED, ORDINARY, STAFF
+
+pytest_plugins = ["holdfast_examples.svetu.tests.real_market"]
 UNITS = {"S": 1000, "m": 1}  # milliseconds per unit of the grpc-timeout header
 CREATE = "match=/listings.v1.ListingsService/CreateListing"
 

@@ -6,11 +6,12 @@ from pathlib import Path
 from uuid import uuid4
 
 import pytest
-from market_customers import INVITED, ORDINARY, STAFF, token
 from ref_testing import until
 from svetu import listings_pb2 as rpc
 
-pytest_plugins = ["real_market"]
+from holdfast_examples.svetu.tests.market_customers import INVITED, ORDINARY, STAFF, token
+
+pytest_plugins = ["holdfast_examples.svetu.tests.real_market"]
 BOTH = pytest.mark.parametrize(
     ("customer", "side"), [(INVITED, "microservice"), (ORDINARY, "monolith")], ids=["moved", "ordinary"]
 )

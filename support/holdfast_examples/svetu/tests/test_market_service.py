@@ -8,11 +8,12 @@ from uuid import uuid4
 import grpc
 import pytest
 from grpc_health.v1 import health_pb2, health_pb2_grpc
-from market_customers import INVITED, ORDINARY, STAFF, token
 from ref_testing import until
 from svetu import listings_pb2 as rpc
 
-pytest_plugins = ["real_market"]
+from holdfast_examples.svetu.tests.market_customers import INVITED, ORDINARY, STAFF, token
+
+pytest_plugins = ["holdfast_examples.svetu.tests.real_market"]
 RING = {"user_id": INVITED, "title": "Ring", "price": 12.5, "currency": "RSD", "category_id": 1, "quantity": 1}
 
 

@@ -1,1 +1,0 @@
-"""What was written against earlier releases, run against today's library."""

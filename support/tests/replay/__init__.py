@@ -1,1 +1,0 @@
-"""Replays of journals that were recorded on a real cluster. See README.md."""
