@@ -77,7 +77,8 @@ def collect_all_problems(*checks: Callable[[], Sequence[str] | None]) -> list[st
     if not problems:
         raise merged
     lines: list[str] = []
-    for entry in merged.explanation.entries():
+    explanation = merged.explanation
+    for entry in explanation.entries() if explanation.observations else explanation.as_details():
         lines.extend(str(entry).splitlines())
     return [*problems, "\n    ".join(lines)]
 

@@ -176,7 +176,7 @@ def test_without_statistics_the_data_folder_comes_from_mounts_or_variables(api, 
     assert store.risks(Deadline(1)) == []
     for server in servers:
         server["env"] = [{"name": "RABBITMQ_MNESIA_BASE", "value": "/elsewhere"}]
-    assert "not on a persistent volume" in store.risks(Deadline(1))[0].text
+    assert "not on a persistent volume" in str(store.risks(Deadline(1))[0])
 
 
 def test_an_api_with_a_path_prefix_needs_management_path(api, make_store):

@@ -123,7 +123,7 @@ class OutsideStore(Store, ReadsPlaces, RemovesTestData):
         try:
             return self.identify(within)
         except AccessDenied as denial:  # a new primary may lack the account
-            server_message = "; ".join(denial.explanation.observations)
+            server_message = "; ".join(denial.explanation.observations) or denial.explanation.headline
             first_line = server_message.strip().partition("\n")[0]
             raise NoAnswer(first_line) from denial
 
