@@ -36,7 +36,7 @@ if TYPE_CHECKING:
     from holdfast.runner.grammar import given, then, when
     from holdfast.runner.vocabulary import Duration
     from holdfast.scenario.fault_control import ScenarioFaults
-    from holdfast.scenario.incident import inject_workload_fault as inject
+    from holdfast.scenario.incident import inject
     from holdfast.scenario.platform.installation import HttpClient, Installation
     from holdfast.scenario.platform.workloads import Pod, Workload
     from holdfast.scenario.world import Context, World
@@ -86,48 +86,47 @@ __all__ = [
 ]
 
 # Where each name is defined. It is imported on first use, which takes seconds that `holdfast --help` must not wait for.
-_DEFINITIONS = {
-    "ApiError": "kube.errors:ApiError",
-    "Broken": "base.errors:Broken",
-    "Cluster": "kube.client:Cluster",
-    "ComplaintMatcher": "base.matchers.base:ComplaintMatcher",
-    "Context": "scenario.world:Context",
-    "Deadline": "base.waiting:Deadline",
-    "Duration": "runner.vocabulary:Duration",
-    "Explanation": "base.explanation:Explanation",
-    "HttpClient": "scenario.platform.installation:HttpClient",
-    "HttpRequest": "clients.http:HttpRequest",
-    "HttpResponse": "clients.http:HttpResponse",
-    "Installation": "scenario.platform.installation:Installation",
-    "NotFound": "kube.errors:NotFound",
-    "ObserverError": "observer.run:ObserverError",
-    "Pod": "scenario.platform.workloads:Pod",
-    "PodDeleted": "faults.pods:PodDeleted",
-    "ScenarioFaults": "scenario.fault_control:ScenarioFaults",
-    "Skipped": "base.errors:Skipped",
-    "SqlClient": "clients.sql:SqlClient",
-    "SqlError": "clients.sql:SqlError",
-    "Unknown": "base.errors:Unknown",
-    "Workload": "scenario.platform.workloads:Workload",
-    "World": "scenario.world:World",
-    "attach_table": "facts.attach:attach_table",
-    "attach_text": "facts.attach:attach_text",
-    "eventually": "base.waiting:eventually",
-    "expect": "base.expect:expect",
-    "format_value": "base.english:format_value",
-    "given": "runner.grammar:given",
-    "inject": "scenario.incident:inject_workload_fault",
-    "mask_secrets": "facts.redaction:mask_secrets",
-    "then": "runner.grammar:then",
-    "throughout": "base.waiting:throughout",
-    "when": "runner.grammar:when",
-    "without_complaints": "base.matchers.base:without_complaints",
+_MODULES = {
+    "ApiError": "kube.errors",
+    "Broken": "base.errors",
+    "Cluster": "kube.client",
+    "ComplaintMatcher": "base.matchers.base",
+    "Context": "scenario.world",
+    "Deadline": "base.waiting",
+    "Duration": "runner.vocabulary",
+    "Explanation": "base.explanation",
+    "HttpClient": "scenario.platform.installation",
+    "HttpRequest": "clients.http",
+    "HttpResponse": "clients.http",
+    "Installation": "scenario.platform.installation",
+    "NotFound": "kube.errors",
+    "ObserverError": "observer.run",
+    "Pod": "scenario.platform.workloads",
+    "PodDeleted": "faults.pods",
+    "ScenarioFaults": "scenario.fault_control",
+    "Skipped": "base.errors",
+    "SqlClient": "clients.sql",
+    "SqlError": "clients.sql",
+    "Unknown": "base.errors",
+    "Workload": "scenario.platform.workloads",
+    "World": "scenario.world",
+    "attach_table": "facts.attach",
+    "attach_text": "facts.attach",
+    "eventually": "base.waiting",
+    "expect": "base.expect",
+    "format_value": "base.english",
+    "given": "runner.grammar",
+    "inject": "scenario.incident",
+    "mask_secrets": "facts.redaction",
+    "then": "runner.grammar",
+    "throughout": "base.waiting",
+    "when": "runner.grammar",
+    "without_complaints": "base.matchers.base",
 }
 
 if not TYPE_CHECKING:  # a type checker would accept any name
 
     def __getattr__(name: str) -> object:
-        if name not in _DEFINITIONS:
+        if name not in _MODULES:
             raise AttributeError(f"module 'holdfast' has no attribute {name!r}")
-        module, internal_name = _DEFINITIONS[name].split(":")
-        return getattr(import_module(f"holdfast.{module}"), internal_name)
+        return getattr(import_module(f"holdfast.{_MODULES[name]}"), name)

@@ -14,7 +14,7 @@ from holdfast.checks.web.visitors import PATIENT, PageTraffic
 from holdfast.facts.attach import attach_table
 from holdfast.facts.caveats import attach_caveat
 from holdfast.faults import means
-from holdfast.scenario.incident import incident_of, inject_workload_fault
+from holdfast.scenario.incident import incident_of, inject
 from holdfast.scenario.injection import disturbances
 from holdfast.scenario.injection.disturbances import CutFrom
 from holdfast.scenario.injection.hits import Hit, Whom, website
@@ -75,9 +75,7 @@ def _drop_packets_to(world: World, target: str, noun: str, seconds: float) -> No
         raise Unknown("the website has no ready pod")
     outside = system.profile.external_stores.get(target)
     world.things.put(UnreachableDependency(noun, str(outside.external) if outside else ""))
-    inject_workload_fault(
-        world, disturbances.cut_off(target, seconds)(system.the(Workload, system.application), pods), pods
-    )
+    inject(world, disturbances.cut_off(target, seconds)(system.the(Workload, system.application), pods), pods)
 
 
 def assert_responses_within(world: World, limit: float) -> None:

@@ -19,7 +19,7 @@ from holdfast.faults import means
 from holdfast.faults.means import Means
 from holdfast.profiles.stores import CACHE, DATABASE
 from holdfast.scenario.guards.pod_data.guard import data_at_risk
-from holdfast.scenario.incident import inject_workload_fault
+from holdfast.scenario.incident import inject
 from holdfast.scenario.injection import disturbances
 from holdfast.scenario.injection.disturbances import FaultFactory
 from holdfast.scenario.injection.hits import Hit, Whom, WorkloadSelector, all_workloads, application, website
@@ -130,11 +130,11 @@ def _disk_victim(workload: str) -> Victim:
 
 
 def _fault_action(
-    inject: Callable[..., None], mechanism: Means, whom: Whom, workloads: str | WorkloadSelector
+    action: Callable[..., None], mechanism: Means, whom: Whom, workloads: str | WorkloadSelector
 ) -> VictimAction:
-    """Return a table entry that declares a `Hit`, and passes the same one to `inject`."""
+    """Return a table entry that declares a `Hit`, and passes the same one to `action`."""
     hit = Hit(mechanism, whom, workloads)
-    return run(inject, hit).hitting(hit)
+    return run(action, hit).hitting(hit)
 
 
 def lose_pod(world: World, hit: Hit) -> None:
@@ -166,7 +166,7 @@ def lose_all_pods(world: World, hit: Hit) -> None:
 def _lose_at_once(world: World, pods_by_workload: Mapping[Workload, Sequence[Pod]], loss: PodLoss) -> None:
     fault = simultaneous_loss(pods_by_workload, loss)
     replacement.start_counting_requests(world)
-    inject_workload_fault(world, fault, list(chain.from_iterable(pods_by_workload.values())))
+    inject(world, fault, list(chain.from_iterable(pods_by_workload.values())))
     world.things.put(PodsLostAtOnce())
 
 
@@ -202,7 +202,7 @@ def disturb_pods(world: World, hit: Hit, make: FaultFactory) -> None:
             pods = pods[:1]
         if not pods:
             raise Unknown(f"{the(workload.name)} has no ready pod")
-        inject_workload_fault(world, make(workload, pods), pods)
+        inject(world, make(workload, pods), pods)
 
 
 def restore_power(world: World) -> None:

@@ -25,7 +25,7 @@ from holdfast.faults.pods import PodsDeleted
 from holdfast.faults.processes import ProcessesFrozen
 from holdfast.observer.placement import CONTROL_PLANE
 from holdfast.profiles.stores import CACHE, DATABASE, StoreSection, member_of
-from holdfast.scenario.incident import Incident, inject_workload_fault
+from holdfast.scenario.incident import Incident, inject
 from holdfast.scenario.injection import disturbances
 from holdfast.scenario.injection.hits import Hit, Whom
 from holdfast.scenario.injection.injector import affected_by_loss_of, injector
@@ -97,8 +97,8 @@ def _members_victim(name: str, noun: str, whom: Whom, lose: VictimAction, hang: 
 def _primary_victim(noun: str) -> Victim:
     """Return the fault target "the primary database", with the faults that it supports."""
 
-    def action(mechanism: Means, inject: Callable[..., Incident], *arguments: object) -> VictimAction:
-        return incident_action(inject, noun, *arguments).hitting(_declare_store_fault(noun, mechanism, Whom.PRIMARY))
+    def action(mechanism: Means, start: Callable[..., Incident], *arguments: object) -> VictimAction:
+        return incident_action(start, noun, *arguments).hitting(_declare_store_fault(noun, mechanism, Whom.PRIMARY))
 
     losses = {
         "crashes": action(means.CRASH, lose_leader, PodLoss.CRASH),
@@ -290,7 +290,7 @@ def lose_only_member(world: World, noun: str, loss: PodLoss) -> None:
     if isinstance(world.find_traffic(), Writers):  # the store's own incident knows which losses its settings allow
         world.incident = lose_member(world, noun, loss)
     else:
-        inject_workload_fault(world, store.lost(member, loss), [member])
+        inject(world, store.lost(member, loss), [member])
 
 
 def _only_member(store: BaseStore) -> Pod:
@@ -365,7 +365,7 @@ def restart_all_members(world: World, noun: str) -> None:
     fault = PodsDeleted(store.system.namespace, [pod.name for pod in members])
     traffic = world.find_traffic()
     if traffic and not traffic.running_probes.stopped and not fault_injector.has_injected:
-        inject_workload_fault(world, fault, members, alongside=True)
+        inject(world, fault, members, alongside=True)
     else:  # later steps keep judging from the earlier fault
         fault_injector.inject(fault, [], members, alongside=True)
     fault_injector.end_all()
@@ -407,7 +407,7 @@ def freeze_only_member(world: World, noun: str, seconds: float) -> None:
     """Freeze a single server. Raise Unknown unless exactly one member is ready."""
     store = find_any_store(world.installation, noun)
     members = [_only_member(store)]
-    inject_workload_fault(world, store.freeze_fault(members, seconds), members)
+    inject(world, store.freeze_fault(members, seconds), members)
 
 
 def freeze_follower(world: World, noun: str, role: ReplicaRole, seconds: float) -> Failover:

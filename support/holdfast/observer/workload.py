@@ -64,11 +64,7 @@ class OwnWorkload:
     in_mesh: bool = False  # whether its pods may get a sidecar
 
     def name_for(self, source: ObserverSection) -> str:
-        """Return the workload's name, `holdfast-<role>-<hash>`. The hash covers its code, manifest and image.
-
-        The prefix matters to older holdfast releases. They pick the alphabetically last observer pod on a node, which
-        must remain their own, named `observer-...`.
-        """
+        """Return the workload's name, `holdfast-<role>-<hash>`. The hash covers its code, manifest and image."""
         digest = hashlib.sha256(
             json.dumps([self._render_manifest(source, _NAME_PLACEHOLDER), self._code()], sort_keys=True).encode()
         )

@@ -395,7 +395,7 @@ def incident_of(world: World) -> Incident:
     return cast(Incident, world.incident)
 
 
-def inject_workload_fault(
+def inject(
     world: World,
     fault: Fault,
     hit: Sequence[Pod] = (),

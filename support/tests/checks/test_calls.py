@@ -68,7 +68,7 @@ def scene(running: ProxyCluster, monkeypatch: pytest.MonkeyPatch) -> Iterator[An
     def injector(_: Any) -> SimpleNamespace:
         return SimpleNamespace(active_injections=scene.runner.open, end=scene.runner.end)
 
-    monkeypatch.setattr(incident, "inject_workload_fault", inject_fault)
+    monkeypatch.setattr(incident, "inject", inject_fault)
     monkeypatch.setattr(proxy_faults, "injector", injector)
     yield scene
     scene.runner.end_all()

@@ -31,7 +31,7 @@ def test_every_promised_name_is_exported(module):
 
 @pytest.mark.parametrize("module", PROMISED["names"])
 def test_a_public_name_is_the_name_of_the_definition(module):
-    for name in set(import_module(module).__all__) - {"Context", "inject"}:
+    for name in import_module(module).__all__:
         thing = getattr(import_module(module), name)
         if (inspect.isclass(thing) or inspect.isfunction(thing)) and thing.__module__.startswith("holdfast"):
             assert thing.__name__ == name

@@ -92,5 +92,5 @@ def inject_call_fault(world: World, service: str, plan: str, seconds: float) -> 
     on_same_route = [active for active in fault_injector.active_injections if active.fault.target == fault.target]
     for earlier in on_same_route:  # a route can have only one plan
         fault_injector.end(earlier)
-    incident.inject_workload_fault(world, fault, aftermath=report_if_not_called_again)
+    incident.inject(world, fault, aftermath=report_if_not_called_again)
     world.register(f"check that the fault affected a call to the {service}", await_affected_call)

@@ -13,7 +13,7 @@ from holdfast.facts.caveats import attach_caveat
 from holdfast.faults import means
 from holdfast.faults.node_agent.pressure import CPU, MEMORY, CpuStarved, MemoryExhausted, require_limit
 from holdfast.scenario.guards.pod_data.guard import data_at_risk
-from holdfast.scenario.incident import Incident, inject_workload_fault
+from holdfast.scenario.incident import Incident, inject
 from holdfast.scenario.injection.disturbances import job_settings
 from holdfast.scenario.injection.hits import Hit
 from holdfast.scenario.injection.injector import injector
@@ -55,7 +55,7 @@ def starve_pod(world: World, hit: Hit, seconds: float) -> None:
         # Extra requests would only pile up in the starved pod.
         traffic.specification = replace(traffic.specification, dense_during_fault=False)
         fault.timing = lambda: _hold_light_rate(traffic)
-    inject_workload_fault(world, fault, [pod])
+    inject(world, fault, [pod])
     _tolerate_scale_up(world, workload)
     world.things.put(StarvedPod(workload.name, pod.name, len(receivers)))
 
@@ -66,7 +66,7 @@ def exhaust_memory(world: World, hit: Hit) -> None:
     system, pod = workload.system, receivers[0]
     fault = MemoryExhausted(job_settings(system), system.namespace, [pod.name], hit.seconds, workload.entry.container)
     start_counting_requests(world)
-    injection = inject_workload_fault(world, fault, [pod])
+    injection = inject(world, fault, [pod])
     incident = world.find_incident(Incident)
     if incident and incident.injection is injection:
         incident.ended_early_at = incident.injected_at

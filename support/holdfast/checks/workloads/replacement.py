@@ -16,7 +16,7 @@ from holdfast.facts.attach import attach_table
 from holdfast.faults.pods import PodsEvicted
 from holdfast.findings import rules
 from holdfast.scenario.guards.pod_data.guard import data_at_risk
-from holdfast.scenario.incident import inject_workload_fault
+from holdfast.scenario.incident import inject
 from holdfast.scenario.injection.injector import injector, warm_up
 from holdfast.scenario.judging.blame import record_causes
 from holdfast.scenario.platform.installation import Installation
@@ -76,7 +76,7 @@ def take_down_pod(world: World, workload_name: str, loss: PodLoss) -> Deletion:
     if not candidates:
         raise Unknown(f"{workload_name} has no ready pod to delete")
     target = candidates[0]
-    injection = inject_workload_fault(world, workload.lost(target, loss), [target], alongside=earlier is not None)
+    injection = inject(world, workload.lost(target, loss), [target], alongside=earlier is not None)
     injector(world).end(injection)
     uids_before = frozenset(pod.uid for pod in pods)
     latest_work = world.installation.latest_work()
@@ -89,7 +89,7 @@ def stop_all(world: World, workload_name: str, seconds: float) -> None:
     pods = workload.pods()
     if not pods:
         raise Unknown(f"{workload_name} has no pod to stop")
-    inject_workload_fault(world, workload.scale_down_fault(pods, seconds), pods)
+    inject(world, workload.scale_down_fault(pods, seconds), pods)
 
 
 def stop_one(world: World, workload_name: str, seconds: float) -> None:
@@ -103,7 +103,7 @@ def stop_one(world: World, workload_name: str, seconds: float) -> None:
                 remedies=['Use "is shut down" or "hangs", which choose a pod that does.'],
             )
         )
-    inject_workload_fault(world, fault, [pod])
+    inject(world, fault, [pod])
 
 
 def start_counting_requests(world: World) -> None:

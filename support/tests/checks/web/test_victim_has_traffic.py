@@ -47,7 +47,7 @@ def site(tmp_path, monkeypatch):
     monkeypatch.setattr(proof, "warm_up", lambda _: None)
     monkeypatch.setattr(proof, "attach_inference", lambda _, source: website.inferences.append(source))
     monkeypatch.setattr(replacement, "start_counting_requests", lambda _: None)
-    monkeypatch.setattr(replacement, "inject_workload_fault", lambda *_, **__: None)
+    monkeypatch.setattr(replacement, "inject", lambda *_, **__: None)
     monkeypatch.setattr(replacement, "injector", lambda _: SimpleNamespace(end=lambda _: None))
     return website
 

@@ -15,7 +15,7 @@ from holdfast.faults import means
 from holdfast.faults.node_agent.dependency import DependencyDisturbed
 from holdfast.observer.plan import MAX_PROBE_RUN_S, HttpProbe, ProbePlan
 from holdfast.profiles import Profile
-from holdfast.scenario.incident import inject_workload_fault
+from holdfast.scenario.incident import inject
 from holdfast.scenario.injection.disturbances import job_settings
 from holdfast.scenario.injection.hits import Hit, Whom
 from holdfast.scenario.platform.installation import Installation
@@ -77,7 +77,7 @@ def disturb(world: World, name: str, seconds: float, delay_s: float | None = Non
     world.things.put(UnreachableDependency(f'dependency "{name}"', has_proven_calls=True, is_slow=bool(delay_s)))
     names = [pod.name for pod in pods]
     fault = DependencyDisturbed(settings, system.namespace, names, seconds, destination, float(delay_s or 0))
-    inject_workload_fault(world, fault, pods)
+    inject(world, fault, pods)
     if traffic and traffic.specification.response_timeout_s:
         # Patient traffic is light. If it backed off from slow answers, it would hide that they use up the workers.
         traffic.run.keep_rate()
