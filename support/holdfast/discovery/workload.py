@@ -15,7 +15,7 @@ from holdfast.discovery.namespace import Namespace
 from holdfast.discovery.sources import Sources
 from holdfast.findings import rules
 from holdfast.findings.change import Change
-from holdfast.findings.finding import Finding, PromiseIds, Rule, as_findings
+from holdfast.findings.finding import Finding, Rule, as_findings
 from holdfast.findings.scope import DetectionTarget, PromisesAtRisk
 from holdfast.kube import Json, policies
 from holdfast.kube.meshes import containers_without_sidecars
@@ -372,10 +372,6 @@ class DeclaredWorkload:
     def risks(self, container: Json, endangered: PromisesAtRisk) -> Iterator[Finding]:
         """Yield the findings that any workload can have. They are defined in findings/rules.py."""
         return rules.ANY_WORKLOAD.findings(DetectionTarget(self, container, endangered))
-
-    def crowded_node_findings(self, bearable: int, endangered: PromiseIds) -> Iterator[Finding]:
-        """Yield a finding if one node has more than `bearable` of the workload's pods."""
-        return rules.detect_crowded_node(self, bearable, endangered)
 
     def separately(self) -> list[DeclaredWorkload]:
         """Return this workload and each of the `others`, each with only its own pods."""

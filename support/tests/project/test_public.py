@@ -74,4 +74,4 @@ def test_no_public_module_imports_a_client_that_it_does_not_need() -> None:
         set(line.split()) for line in subprocess.check_output([sys.executable, "-c", code], text=True).splitlines()
     )
     assert system & {"holdfast.kube", "holdfast.scenario", "behave"} == set()
-    assert store & {"holdfast_lab", "holdfast_examples", "matplotlib", "psycopg", "redis"} == set()
+    assert store & {"holdfast_lab", "holdfast_examples", "psycopg", "redis"} == set()

@@ -4,11 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass
-from typing import Protocol
 
 from holdfast.base.explanation import Complaint
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.scenario.world import World
 
 
 @dataclass(frozen=True, slots=True)
@@ -27,16 +25,6 @@ class Comparison:
 
     def __str__(self) -> str:
         return f"{self.name}: {'; '.join(map(str, self.differences)) or 'intact'}"
-
-
-class ConfirmedRecord(Protocol):
-    """Something that a system has confirmed to a client, such as an order."""
-
-    def beside_stored(self, world: World) -> Comparison:
-        """Compare a record that the platform acknowledged to a client with what it has stored now.
-
-        Raise Broken if the platform never acknowledged the record.
-        """
 
 
 def has_no_differences() -> ComplaintMatcher[Comparison]:

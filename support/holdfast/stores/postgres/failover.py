@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from functools import partial
 
@@ -178,12 +178,6 @@ def explain_application_lag(attempts: Sequence[Attempt]) -> str:
         share = f"{len(failures)} of {len(attempts)}"
         return f"the application writes again, but {share} requests failed although the primary accepted direct writes"
     return "the application's pods confirm no write although the primary does"
-
-
-def primary_change_reader(incident: PostgresFailover) -> Callable[[Deadline], PrimaryChange]:
-    """Wait until writes are confirmed steadily again, and return a function that reads the change of primary."""
-    incident.promotion_time(None)
-    return lambda deadline: read_change(incident, deadline)
 
 
 def read_change(incident: PostgresFailover, deadline: Deadline) -> PrimaryChange:
