@@ -190,7 +190,7 @@ def test_a_failure_starts_with_its_headline_and_has_a_separate_trace(mixture: Ru
     explanation = explanation_in(mixture.results["Fails inside a rule"])
     assert details["message"] == str(explanation)
     assert explanation.headline == "1 confirmed order is missing."
-    assert explanation.details[0].label == "Last seen", "the step's own label"
+    assert str(explanation.details[0]).startswith("Last seen: password="), "the step's own second line"
     assert "Traceback" not in details["message"]
     assert "order_is_missing" in details["trace"]
     assert "AssertionError: 1 confirmed" not in details["trace"], "it is said above"
