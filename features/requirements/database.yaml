@@ -17,7 +17,7 @@ requirements:
   limit: 30 s, seen by the writers as a lower and an upper bound
   limit_in_words: Writes succeed again within 30 s.
   harm: disruptive
-  judged_by: [accepts writes again, accepts new data again]
+  judged_by: [accepts writes again]
 - id: DB-103
   capability: Failover
   title: When the database primary hangs, a replica takes over, and the old primary later rejoins as a replica.
@@ -26,8 +26,7 @@ requirements:
   limit: 30 s, and 120 s until all copy the new leader
   limit_in_words: Writes succeed again within 30 s. Within 120 s, all other servers replicate from the new primary.
   harm: disruptive
-  judged_by: [accepts writes again, is elected, is healthy again,
-              accepts new data again, another database leads, is complete again]
+  judged_by: [accepts writes again, is elected, is healthy again]
 - id: DB-104
   capability: Failover
   title: Every confirmed write is still on every database server, even after the old primary has rejoined.
@@ -36,7 +35,7 @@ requirements:
   limit: none lost, of at least 200 before and 200 after the failure
   limit_in_words: No confirmed write is lost. At least 200 writes are confirmed before the fault, and 200 after it.
   harm: disruptive
-  judged_by: [is healthy again, is still there, is complete again]
+  judged_by: [is healthy again, is still there]
 - id: DB-105
   capability: Failover
   title: The database never has two primaries that confirm writes at the same time.

@@ -8,7 +8,6 @@
 #             results.json exports it. Change both together.
 #   harm      none | disruptive (runs alone, and is reverted) | destructive (data is lost if the promise is broken)
 #   judged_by if a scenario tests several promises: phrases from the Then steps that check this one; the lowest id wins.
-#             Former wordings stay, for copies of earlier features and for profiles whose `limits` quote them
 
 requirements:
 
@@ -54,7 +53,7 @@ requirements:
   limit_in_words: >-
     Writes succeed again within 30 s. The report also shows the recovery time that your failover settings allow.
   harm: disruptive
-  judged_by: [accepts writes again, accepts new data again]
+  judged_by: [accepts writes again]
 - id: PG-103
   capability: Failover
   title: When the database primary stops responding, a replica takes over.
@@ -63,8 +62,7 @@ requirements:
   limit: 30 s
   limit_in_words: Writes succeed again within 30 s.
   harm: disruptive
-  judged_by: [accepts writes again, is elected, is healthy again,
-              accepts new data again, another database leads, is complete again]
+  judged_by: [accepts writes again, is elected, is healthy again]
 - id: PG-104
   capability: Failover
   title: Every confirmed write is stored exactly once on every database server, even after the old primary has rejoined.
@@ -77,7 +75,7 @@ requirements:
     No confirmed write is lost, duplicated or altered. At least 200 writes are confirmed before the fault, and 200 after
     it.
   harm: disruptive
-  judged_by: [is healthy again, is still there, is complete again]
+  judged_by: [is healthy again, is still there]
 - id: PG-105
   capability: Failover
   title: The database never has two primaries that accept writes at the same time.

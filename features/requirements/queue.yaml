@@ -31,7 +31,7 @@ requirements:
     No accepted message is lost. At least 200 are accepted before the fault, and 200 after it. A message may be
     delivered twice, and the report counts those cases.
   harm: destructive
-  judged_by: [is healthy again, at least once, is complete again]
+  judged_by: [is healthy again, at least once]
 - id: QU-104
   capability: Failover
   title: After a broker fails, consumers receive messages again within 60 seconds, in the order in which they were accepted.

@@ -35,7 +35,7 @@ requirements:
   limit_in_words: >-
     Writes succeed again within 30 s. The report also shows the recovery time that your failover settings allow.
   harm: disruptive
-  judged_by: [accepts writes again, accepts new data again]
+  judged_by: [accepts writes again]
 - id: RD-103
   capability: Failover
   title: When the cache primary stops responding, a replica takes over, and the old primary later rejoins as a replica.
@@ -44,8 +44,7 @@ requirements:
   limit: 30 s, and 60 s until everybody copies the new leader
   limit_in_words: Writes succeed again within 30 s. Within 60 s, all other servers replicate from the new primary.
   harm: disruptive
-  judged_by: [accepts writes again, is elected, is healthy again,
-              accepts new data again, another cache server leads, is complete again]
+  judged_by: [accepts writes again, is elected, is healthy again]
 - id: RD-104
   capability: Failover
   title: Every write that a replica has confirmed is still in the cache, even after the old primary has rejoined.
@@ -56,7 +55,7 @@ requirements:
   limit: none lost, of at least 200 before and 200 after the failure
   limit_in_words: No replicated write is lost. At least 200 writes are replicated before the fault, and 200 after it.
   harm: disruptive
-  judged_by: [is healthy again, is still there, is complete again]
+  judged_by: [is healthy again, is still there]
 - id: RD-105
   capability: Failover
   title: A cached value survives a restart of the server that holds it.

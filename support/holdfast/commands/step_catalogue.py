@@ -85,7 +85,7 @@ def _describe_function(function: Any) -> str:
     """Return "runs module:function" for a step or parameter value, with any opt-in that its faults need."""
     described = getattr(function, "hits", None)
     hits = described if isinstance(described, Sequence) else ()
-    needed = {hit.means.consent.key for hit in hits if hit.means.consent and not hit.means.otherwise}
+    needed = {hit.means.opt_in.key for hit in hits if hit.means.opt_in and not hit.means.otherwise}
     while isinstance(function, VictimAction | partial):
         function = function.function if isinstance(function, VictimAction) else function.func
     if not (code := getattr(function, "__code__", None)):  # an object that can be called

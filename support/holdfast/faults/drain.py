@@ -61,7 +61,7 @@ def why_no_drain(profile: Profile) -> str:
     return why_not_allowed(permissions, profile.allow)
 
 
-CORDON = OptIn("skipped: no cordon is allowed", why_no_drain)
+CORDON = OptIn("allow.cordon", "skipped: no cordon is allowed", why_no_drain)
 
 
 def uncordon_account_manifests() -> list[Json]:

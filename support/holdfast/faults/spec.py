@@ -19,6 +19,7 @@ EXEC_IN_PODS = Permission("create", "pods", subresource="exec")
 class OptIn:
     """A key of the profile without which a fault is skipped."""
 
+    key: str
     skipped_label: str  # what `holdfast profile check` prints in place of the mechanism
     why_missing: Callable[[Profile], str]  # returns "" if the profile has opted in
 

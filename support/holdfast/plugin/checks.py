@@ -5,7 +5,7 @@ Derive a record from one or more of these, and store it with `world.things.put(r
     TimedResponses      its response times are judged
     HttpResponses       its request IDs are judged too
     Inspection          it reports how the platform differs from its profile
-    Forbidden           "it is refused because ..."; `Installation.reasons` maps those words to a `RejectionReason`
+    Forbidden           "refused because ..."; `Installation.reasons` maps those words to a `RejectionReason`
 
 A step parameter of the type `Thing` maps to a class whose `beside_stored(world)` returns a `Comparison`.
 """

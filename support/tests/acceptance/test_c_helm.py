@@ -35,7 +35,7 @@ FEATURE = """Feature: Ours
   Scenario: It is broken
     Given customers are looking at pages
     {}
-    Then no customer was turned away
+    Then no requests fail
 """
 
 

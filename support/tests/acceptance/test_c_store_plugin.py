@@ -40,8 +40,8 @@ OWN_FEATURE = """Feature: Ours
   Scenario: A member is deleted
     Given data is being saved in the database all the time
     When the first member is deleted
-    Then the database accepts new data again within 30 seconds
-    And the database is complete again within 120 seconds
+    Then the database accepts writes again within 30 seconds
+    And the database is healthy again within 120 seconds
     And the data that the database has confirmed is still there
 """
 

@@ -32,7 +32,7 @@ FEATURE = """Feature: Our releases
     Given customers are using the website
     When the command "deploy" is run
     Then no requests fail
-    And everything that was confirmed to them is there exactly once
+    And everything that was confirmed to customers is stored exactly once
 """
 
 

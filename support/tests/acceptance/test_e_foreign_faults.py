@@ -40,7 +40,7 @@ ZONE = """
 DRAIN = """
     Given customers are looking at pages as usual
     When a machine with an instance of the website is emptied for maintenance
-    Then no customer was turned away
+    Then no requests fail
 """
 
 

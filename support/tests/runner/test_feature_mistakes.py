@@ -246,7 +246,7 @@ def test_plain_behave_refuses_before_it_asks_for_a_cluster_and_junit_says_so(tmp
 
 @pytest.mark.process
 def test_an_undefined_step_is_an_error_and_a_spelling_variant_is_not(tmp_path: Path) -> None:
-    steps = "    Then at most 1% of customers were turned away.\n    And pigs fly\n"
+    steps = "    Then at most 1% of requests fail.\n    And pigs fly\n"
     parsed(tmp_path, f"{HEAD}  Scenario: a\n{steps}", "utf-8-sig")
     code, told = behave(tmp_path, "--dry-run", "features/web", str(tmp_path / "my.feature"))
     assert code == ExitCode.USAGE, told

@@ -138,9 +138,7 @@ def test_a_dry_run_names_a_fault_that_cannot_happen_to_its_victim(tmp_path: Path
 @pytest.mark.process
 def test_a_step_in_the_background_of_a_rule_counts_as_used(tmp_path: Path) -> None:
     rule = "  Rule: Open\n    Background:\n      Given customers are looking at pages\n"
-    (tmp_path / "my.feature").write_text(
-        f"Feature: Mine\n{rule}    Scenario: One\n      Then no customer was turned away\n"
-    )
+    (tmp_path / "my.feature").write_text(f"Feature: Mine\n{rule}    Scenario: One\n      Then no requests fail\n")
     listing = ["--format", "holdfast.commands.step_catalogue:StepCatalogue", "-D", "about=looking at pages"]
     command = [sys.executable, "-m", "behave", "--dry-run", "features/redis", str(tmp_path / "my.feature"), *listing]
     listed = forked.run(command, cwd=shipped_dir())

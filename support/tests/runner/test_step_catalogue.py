@@ -38,7 +38,7 @@ def test_every_step_has_an_explanation_and_an_example() -> None:
     assert [word.partition(",")[0] for word in words["Readable"]] == ["    logs", "    settings"]
     victims = "\n".join(words["Victim"])
     assert "    the primary database\n        crashes, runs holdfast.failover.failures:lose_leader\n" in victims
-    assert "for maintenance, runs holdfast.checks.maintenance:drain_primary_node, if allow.cordon is set" in victims
+    assert "is drained, runs holdfast.checks.maintenance:drain_primary_node, if allow.cordon is set" in victims
     assert "    a background worker\n        hangs, runs " in victims, "what only one system has"
     assert "<locals>" not in str(paragraphs), "nobody can look that up"
     assert "    runs steps.failure_steps:victim_is_lost" in [entry[-2] for entry in entries]

@@ -95,10 +95,10 @@ def feature(folder: Path, *steps: str) -> str:
             [],
             {
                 "When the primary database crashes": "",
-                "Then the database is complete again within 30 seconds": "",
+                "Then the database is healthy again within 30 seconds": "",
                 "Then every database and cache server keeps its data on a disk of its own": "",
                 "When the primary cache server crashes": "refers to the cache, which orders of the profile patroni",
-                "Then the cache refuses new data within 5 seconds": "is a step of Redis",
+                "Then the cache refuses writes within 5 seconds": "is a step of Redis",
                 "When the application is cut off from the database for 9 seconds": "refers to the application",
                 "When every node hands over to a replica": "cannot be done",
                 "When the primary database loses 5 % of its packets for 10 minutes": "",
@@ -117,8 +117,8 @@ def feature(folder: Path, *steps: str) -> str:
             [],
             {
                 "When the primary database crashes": "",
-                "Then the orders is complete again within 30 seconds": "",
-                "Then the database is complete again within 30 seconds": "",
+                "Then the orders is healthy again within 30 seconds": "",
+                "Then the database is healthy again within 30 seconds": "",
                 "Then customers can buy again within 30 seconds": "refers to the customers",
                 "Given data is being saved in the cache all the time": "refers to the cache, which the profile patroni",
                 "When the salesperson parks a basket": "is a step of jewelry-shop, not of the profile patroni",
@@ -141,7 +141,7 @@ def feature(folder: Path, *steps: str) -> str:
             None,
             {
                 "When the salesperson parks a basket": "",
-                "When the operator asks which clusters are fit for stops": "for persys-cloud, not for bud-stack",
+                "When the operator asks which clusters are suitable for stops": "for persys-cloud, not for bud-stack",
             },
         ),
     ],

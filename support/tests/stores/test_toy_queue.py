@@ -206,15 +206,15 @@ FEATURE = """Feature: Jobs
   Scenario: No job is lost
     Given data is being saved in the queue all the time
     When one queue server crashes
-    Then the queue accepts new data again within 30 seconds
-    And the queue is complete again within 120 seconds
+    Then the queue accepts writes again within 30 seconds
+    And the queue is healthy again within 120 seconds
     And the data that the queue has confirmed is still there
 
   @disruptive @needs.queue.leader
   Scenario: One leads
     Given data is being saved in the queue all the time
     When the leading queue server freezes for up to 60 seconds
-    Then another queue server leads
+    Then a new primary queue server is elected
     And there was never more than one leading queue server
 """
 

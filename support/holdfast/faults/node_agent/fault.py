@@ -51,7 +51,7 @@ def why_no_agent(profile: Profile) -> str:
     return ""
 
 
-NODE_AGENT = OptIn("skipped: no node agent", why_no_agent)
+NODE_AGENT = OptIn("allow.node_agent", "skipped: no node agent", why_no_agent)
 
 
 def node_agent_spec(kind: str, tool: str, effects: Effects) -> FaultSpec:

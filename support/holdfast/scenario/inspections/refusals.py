@@ -12,7 +12,7 @@ from holdfast.clients.http import HttpResponse
 class RejectionReason:
     """The response by which a system rejects a request for one reason."""
 
-    text: str  # the words after "it is refused because"
+    text: str  # the words after "the request is refused because"
     status: int
     json_fields: Mapping[str, object] = field(default_factory=dict)  # required values, by a path such as "error.code"
     status_by_path: Mapping[str, int] = field(default_factory=dict)  # URL path -> the status that it uses instead
@@ -34,7 +34,7 @@ KUBERNETES_REJECTIONS = {QUOTA_EXCEEDED.text: QUOTA_EXCEEDED}
 
 
 class Forbidden:
-    """Base class for an attempt that the platform must reject. The step "it is refused because ..." judges it."""
+    """Base class for an attempt that the platform must reject. The step "refused because ..." judges it."""
 
     def title(self) -> str:
         """Name the forbidden operation that the test attempted, for use at the start of a failure message."""

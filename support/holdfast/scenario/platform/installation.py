@@ -365,12 +365,12 @@ class Installation:
         return None
 
     def reason(self, text: str) -> RejectionReason:
-        """Return the error response to expect for the step "it is refused because <text>".
+        """Return the error response to expect for the step "the request is refused because <text>".
 
         Raise Unknown if this platform defines none for that text.
         """
         if text not in self.reasons:
-            raise Unknown(f'{self.profile.title} defines no error response for "it is refused because {text}"')
+            raise Unknown(f'{self.profile.title} defines no error response for "the request is refused because {text}"')
         return self.reasons[text]
 
     def customers(self, doing: str) -> Traffic:

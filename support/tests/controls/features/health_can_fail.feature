@@ -23,7 +23,7 @@ Feature: Every sentence about health can fail
 
   Scenario Outline: The missing database
     Given a shop whose "missing database" is "<state>"
-    Then every status page says within 6 seconds that the database is missing
+    Then every status page says within 6 seconds that the database is unavailable
 
     Examples:
       | state  |
@@ -32,7 +32,7 @@ Feature: Every sentence about health can fail
 
   Scenario Outline: The missing cache
     Given a shop whose "missing cache" is "<state>"
-    Then every status page says within 6 seconds that the cache is missing
+    Then every status page says within 6 seconds that the cache is unavailable
 
     Examples:
       | state  |
@@ -41,7 +41,7 @@ Feature: Every sentence about health can fail
 
   Scenario Outline: The missing background worker
     Given a shop whose "missing background worker" is "<state>"
-    Then every status page says within 6 seconds that the background worker is missing
+    Then every status page says within 6 seconds that the background worker is unavailable
 
     Examples:
       | state  |
@@ -50,7 +50,7 @@ Feature: Every sentence about health can fail
 
   Scenario Outline: The nothing else missing
     Given a shop whose "nothing else missing" is "<state>"
-    Then every status page says within 6 seconds that the database is missing
+    Then every status page says within 6 seconds that the database is unavailable
 
     Examples:
       | state  |
@@ -59,7 +59,7 @@ Feature: Every sentence about health can fail
 
   Scenario Outline: The speed of the news
     Given a shop whose "speed of the news" is "<state>"
-    Then every status page says within 6 seconds that the database is missing
+    Then every status page says within 6 seconds that the database is unavailable
 
     Examples:
       | state  |
