@@ -18,6 +18,10 @@ class ResourceKind:
     plural: str  # as in the API path
     namespaced: bool = True
 
+    def register(self) -> None:
+        """Register a custom resource type, so that clients can refer to it by its plural name."""
+        _KINDS[self.plural] = self
+
     @property
     def group(self) -> str:
         """The API group, empty for the core group."""
@@ -96,11 +100,6 @@ _KINDS: dict[str, ResourceKind] = {
     "nodemetrics": ResourceKind("metrics.k8s.io/v1beta1", "NodeMetrics", "nodes", _CLUSTER_WIDE),
     "*": ResourceKind("*/*", "", "*", _CLUSTER_WIDE),  # every kind of every group, as in an RBAC rule
 }
-
-
-def register(kind: ResourceKind) -> None:
-    """Register a custom resource type, so that clients can refer to it by its plural name."""
-    _KINDS[kind.plural] = kind
 
 
 def kind_of(name: str) -> ResourceKind:

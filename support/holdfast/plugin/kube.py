@@ -1,7 +1,7 @@
 """Functions that read Kubernetes objects, which are plain dictionaries as `Cluster` returns them."""
 
 from holdfast.kube.control_plane import not_ready_after
-from holdfast.kube.kinds import ResourceKind, register
+from holdfast.kube.kinds import ResourceKind
 from holdfast.kube.lookups import find, stored_text
 from holdfast.kube.quantities import container_limit
 from holdfast.kube.workloads import claims_of, is_ready, list_owned_pods, mount_containing, outlives_pod
@@ -18,6 +18,5 @@ __all__ = [
     "mount_point",
     "not_ready_after",
     "outlives_pod",
-    "register",
     "stored_text",
 ]

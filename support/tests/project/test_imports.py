@@ -76,6 +76,7 @@ _MAY_NAME_STORES = {
     _FOR_MANAGERS: "is public",
     "holdfast/findings/rules.py": "a general rule has the values that fix it in the charts of stores",
     "holdfast/stores/postgres/hints.py": "recognises the images and variables of managers as PostgreSQL's",
+    "holdfast/stores/postgres/failures.py": "has the words of the features, which name Patroni",
     "holdfast/observer/observer.py": "sends RESP queries to the agent",
     "holdfast/observer/agent/queries.py": "has the short names of their queries",
     "holdfast/observer/bundle.py": "`Observer.ask_redis` works for any profile, so its client is always sent",

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
+from typing import ClassVar
 
 from hamcrest import equal_to
 
@@ -33,6 +34,8 @@ class RestoredCopyFault(BaseFault):
     It does not affect the live store.
     """
 
+    POLICY_NAME: ClassVar[str] = isolation.NAME  # of the NetworkPolicy that isolates the copy
+
     spec = FaultSpec(
         kind="copy-restored",
         mechanism="API (a fenced copy in a namespace of its own)",
@@ -55,11 +58,6 @@ class RestoredCopyFault(BaseFault):
     hits_nothing: bool = field(default=True, init=False)
     _preexisting_claims: set[str] = field(default_factory=set, init=False)
     _volumes: set[str] = field(default_factory=set, init=False)
-
-    @property
-    def policy_name(self) -> str:
-        """The name of the NetworkPolicy that isolates the copy."""
-        return isolation.NAME
 
     @property
     def target(self) -> str:

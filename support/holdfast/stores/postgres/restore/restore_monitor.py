@@ -137,7 +137,9 @@ class RestoreMonitor:
     @property
     def _isolation_hint(self) -> str:
         """A hint for any failure without a known cause: a blocked client may hang or fail without a message."""
-        return f"holdfast's NetworkPolicy {self.fault.policy_name} restricts connections out of {self.fault.place}"
+        return (
+            f"holdfast's NetworkPolicy {RestoredCopyFault.POLICY_NAME} restricts connections out of {self.fault.place}"
+        )
 
     def _blocked_error(self) -> Unknown:
         """Return the inconclusive result for a restore that the cluster or holdfast has blocked."""

@@ -1,5 +1,5 @@
 """Support for the CloudNativePG operator as a failover manager."""
 
-from holdfast.plugin.kube import ResourceKind, register
+from holdfast.plugin.kube import ResourceKind
 
-register(ResourceKind("postgresql.cnpg.io/v1", "Cluster", "clusters"))
+ResourceKind("postgresql.cnpg.io/v1", "Cluster", "clusters").register()
