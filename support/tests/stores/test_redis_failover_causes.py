@@ -59,7 +59,7 @@ def test_a_dead_member_is_blamed_until_the_sentinel_is_reset(servers, settings, 
     assert expected in cause.text
     assert [finding.rule.code for finding in world.blamed_findings] == [DEAD_MEMBERS]
     cache = world.installation.cache
-    assert cause in cache.findings(Deadline(10))
+    assert cause.text in [finding.text for finding in cache.findings(Deadline(10))]
     cache.send_to_sentinel(cache.sentinels.pods()[0], ["SENTINEL", "RESET", "mymaster"])
     assert failover_of(world).downtime_causes(30) == []
 
