@@ -215,6 +215,12 @@ class Web(Section):
         return any(action.confirmed_by for action in _actions_in(journey.again, actions))
 
     @property
+    def has_sign_in(self) -> bool:
+        """Whether its journey has an action that is marked as the sign-in."""
+        phrases = (*self.journey.first, *self.journey.again) if self.journey else ()
+        return any(action.sign_in for action in _actions_in(phrases, self.actions))
+
+    @property
     def has_job(self) -> bool:
         """Whether the profile names an action that starts a background job."""
         return bool(self.background and self.background.job)

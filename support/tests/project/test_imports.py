@@ -74,6 +74,7 @@ _FOR_MANAGERS = "holdfast/plugin/postgres.py"
 # File -> why its code may name a store or manager outside that one's folder.
 _MAY_NAME_STORES = {
     _FOR_MANAGERS: "is public",
+    "holdfast/stores/postgres/failures.py": "has the words of a feature: Patroni on the primary database",
     "holdfast/findings/rules.py": "a general rule has the values that fix it in the charts of stores",
     "holdfast/stores/postgres/hints.py": "recognises the images and variables of managers as PostgreSQL's",
     "holdfast/stores/postgres/failures.py": "has the words of the features, which name Patroni",

@@ -119,7 +119,7 @@ def feature(folder: Path, *steps: str) -> str:
                 "When the primary database crashes": "",
                 "Then the orders is healthy again within 30 seconds": "",
                 "Then the database is healthy again within 30 seconds": "",
-                "Then customers can buy again within 30 seconds": "refers to the customers",
+                "Given customers are looking at pages": "refers to the customers",
                 "Given data is being saved in the cache all the time": "refers to the cache, which the profile patroni",
                 "When the salesperson parks a basket": "is a step of jewelry-shop, not of the profile patroni",
             },

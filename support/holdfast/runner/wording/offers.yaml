@@ -50,6 +50,7 @@ needs:
   database.fail_over:
     [database is failed over, the database is not empty, the database accepts writes again within the time]
   cache.fail_over: [cache is failed over, the cache is not empty, the cache accepts writes again within the time]
+  redis.sentinel: [Sentinel]
   postgres.patroni: [Patroni]
   postgres.copies: [every replica has, a replica that stays down, the replicas refuse]
   postgres.backup: [backup is not older]
