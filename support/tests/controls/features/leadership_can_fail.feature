@@ -50,7 +50,7 @@ Feature: Every sentence about leaders can fail
 
   Scenario Outline: The leaders at the same time
     Given a shop whose "leaders at the same time" is "<state>"
-    Then there was never more than one leading database
+    Then there was never more than one primary database
 
     Examples:
       | state  |
@@ -59,7 +59,7 @@ Feature: Every sentence about leaders can fail
 
   Scenario Outline: The leaders one after the other
     Given a shop whose "leaders one after the other" is "<state>"
-    Then there was never more than one leading database
+    Then there was never more than one primary database
 
     Examples:
       | state  |
@@ -68,7 +68,7 @@ Feature: Every sentence about leaders can fail
 
   Scenario Outline: The second leader
     Given a shop whose "second leader" is "<state>"
-    Then there was never more than one leading database
+    Then there was never more than one primary database
 
     Examples:
       | state  |
@@ -77,7 +77,7 @@ Feature: Every sentence about leaders can fail
 
   Scenario Outline: The leaders of the cache
     Given a shop whose "leaders of the cache" is "<state>"
-    Then there was never more than one leading cache server
+    Then there was never more than one primary cache server
 
     Examples:
       | state  |
