@@ -243,11 +243,11 @@ def test_the_injector_notes_when_each_fault_was_over(monkeypatch):
         monkeypatch.setattr(fault_injection, name, mock.MagicMock())
     runner = mock.Mock(**{"inject.side_effect": lambda fault, *_, **__: fake(fault=fault, remedies=(), proof="")})
     injector = Injector(mock.MagicMock(), runner, mock.Mock(hit_pods=set()), {}, {})
-    injector.inject(fake(seconds=0, target=""), [], [], calm=1)
-    lasting = injector.inject(fake(seconds=60, target=""), [], [], calm=1)
+    injector.inject(fake(kind="test", seconds=0, target=""), [], [], calm=1)
+    lasting = injector.inject(fake(kind="test", seconds=60, target=""), [], [], calm=1)
     assert [injected.ended_at < inf for injected in injector.injected] == [True, False]
     injector.end(lasting)
     runner.inject.side_effect = Refusal("No.", "Wait.", 2)
     with pytest.raises(Refusal):
-        injector.inject(fake(seconds=0, target=""), [], [], calm=1)
+        injector.inject(fake(kind="test", seconds=0, target=""), [], [], calm=1)
     assert [injected.ended_at < inf for injected in injector.injected] == [True, True]

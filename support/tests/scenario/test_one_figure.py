@@ -6,9 +6,9 @@ from types import SimpleNamespace
 import pytest
 
 from holdfast.base.errors import Broken
+from holdfast.facts import outages as published
 from holdfast.facts.outages import PublishedOutage, format_outage_duration
 from holdfast.failover.failover import require_write_downtime_within
-from holdfast.report import outages as published
 from holdfast.scenario.incident import Incident
 from holdfast.scenario.injection.injector import InjectedFault
 from holdfast.scenario.judging import judgement, lost_writes
