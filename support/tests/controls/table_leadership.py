@@ -115,7 +115,7 @@ CONTROLS: dict[str, Control] = {
         DATABASE,
         _WITHOUT_SYNCHRONOUS,
         lost_copy(),
-        **{"rejoin.injector": SimpleNamespace(active_injections=[_INJECTION])},
+        **{"rejoin.ScenarioFaults": SimpleNamespace(active=lambda: [_INJECTION])},
     ),
     "leaders at the same time": single("split_brain.judge_one_at_a_time", _ONE, _TWO),
     "leaders one after the other": single("split_brain.check_single_successor", [], ["more than one member confirmed"]),
