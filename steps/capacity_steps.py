@@ -9,8 +9,8 @@ from holdfast.checks.full_recovery import WEBSITE
 from holdfast.checks.inspections import assert_no_differences, inspect_system
 from holdfast.faults import means
 from holdfast.faults.guards import MAX_FAULT_DURATION_S
-from holdfast.runner.grammar import given, then, when
-from holdfast.runner.vocabulary import Duration
+from holdfast.language.grammar import given, then, when
+from holdfast.language.vocabulary import Duration
 from holdfast.scenario.injection.hits import calls_to
 from holdfast.scenario.world import Context
 

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from holdfast.checks.watch.command_step import declare_command
+from holdfast.language.grammar import when
 from holdfast.runner import team_commands
-from holdfast.runner.grammar import when
 from holdfast.scenario.world import Context
+from holdfast.watch.command_step import declare_command
 
 
 @when('the command "{command}" is run', hits=declare_command)

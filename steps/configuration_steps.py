@@ -8,7 +8,7 @@ from holdfast.base.expect import expect
 from holdfast.checks.configuration import configuration, secrecy, uses
 from holdfast.checks.inspections import assert_no_differences, inspect_system
 from holdfast.checks.quota import capacity, quota
-from holdfast.runner.grammar import then, when
+from holdfast.language.grammar import then, when
 from holdfast.scenario.world import Context
 
 

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from holdfast.checks.web.dependency import outage, rest_of_website
-from holdfast.runner.grammar import then, when
-from holdfast.runner.vocabulary import Duration
+from holdfast.language.grammar import then, when
+from holdfast.language.vocabulary import Duration
 from holdfast.scenario.durations import inject_timed_fault
 from holdfast.scenario.injection.hits import Hits
 from holdfast.scenario.world import Context, World

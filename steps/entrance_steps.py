@@ -5,7 +5,7 @@ from __future__ import annotations
 from holdfast.base.expect import expect
 from holdfast.checks import network_policies
 from holdfast.checks.web import certificates, ingress_nodes, outside, request_logs
-from holdfast.runner.grammar import then, when
+from holdfast.language.grammar import then, when
 from holdfast.scenario.world import Context
 
 

@@ -3,7 +3,7 @@
 Most have the form "<victim> <what happens>". A `Victim` maps the second part to the function that injects the fault.
 The victims are defined in these files below `support/holdfast/`, and `holdfast steps` lists them all:
 
-    "the primary database", and members of any store    failover/failures.py
+    "the primary database", and members of any store    stores/common/failures.py
     "a pod of the website", "this node"        checks/victims.py
     "the next call to the ..."                          checks/calls/proxy_faults.py
     those of one technology                             `victims` of its `Kind`, in stores/
@@ -19,8 +19,8 @@ from decimal import Decimal
 
 from holdfast.checks import dependencies, silence
 from holdfast.checks.calls import proxy_faults
-from holdfast.runner.grammar import given, when
-from holdfast.runner.vocabulary import Duration
+from holdfast.language.grammar import given, when
+from holdfast.language.vocabulary import Duration
 from holdfast.scenario.durations import inject_timed_fault
 from holdfast.scenario.injection import disturbances
 from holdfast.scenario.injection.hits import Hits, calls_to, hits_of
@@ -81,7 +81,7 @@ def calls_can_be_disturbed(context: Context, service: str) -> None:
 @when("{victim:Victim} {loss:Loss}", hits=hits_of_step_arguments)
 def victim_is_lost(context: Context, victim: Victim, loss: str) -> None:
     """Inject a one-time fault, such as a crash. The same step gives a node its power back, or withdraws a release."""
-    # "the primary database is killed without warning" calls `lose_leader` in failover/failures.py with PodLoss.KILL.
+    # "the primary database is killed without warning" calls `lose_leader` in stores/common/failures.py.
     victim.inject_one_off(context.world, loss)
 
 

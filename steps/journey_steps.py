@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from holdfast.checks.web import customers
-from holdfast.runner.grammar import given, then, when
-from holdfast.runner.vocabulary import Duration
+from holdfast.language.grammar import given, then, when
+from holdfast.language.vocabulary import Duration
 from holdfast.scenario.world import Context
 
 

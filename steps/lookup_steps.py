@@ -9,12 +9,12 @@ from holdfast.checks.inspections import (
     store_with_primary,
     store_with_servers,
 )
-from holdfast.failover import health_checks
-from holdfast.failover.external import store as external_store
-from holdfast.runner.grammar import then, when
-from holdfast.runner.vocabulary import Duration
+from holdfast.language.grammar import then, when
+from holdfast.language.vocabulary import Duration
 from holdfast.scenario.inspections.results import Inspection
 from holdfast.scenario.world import Context
+from holdfast.stores.common import health_checks
+from holdfast.stores.common.external import store as external_store
 
 
 @when("{subject:Subject} is looked up")

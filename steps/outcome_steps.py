@@ -5,8 +5,8 @@ from __future__ import annotations
 from decimal import Decimal
 
 from holdfast.checks import outcomes
-from holdfast.runner.grammar import then
-from holdfast.runner.vocabulary import Duration
+from holdfast.language.grammar import then
+from holdfast.language.vocabulary import Duration
 from holdfast.scenario.world import Context
 
 

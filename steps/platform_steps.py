@@ -8,8 +8,8 @@ from holdfast.checks import volumes
 from holdfast.checks.inspections import inspect_system
 from holdfast.checks.web import request_logs
 from holdfast.checks.workloads import readiness, restarts
-from holdfast.runner.grammar import then, when
-from holdfast.runner.vocabulary import Duration
+from holdfast.language.grammar import then, when
+from holdfast.language.vocabulary import Duration
 from holdfast.scenario.platform import services, workloads
 from holdfast.scenario.world import Context
 

@@ -5,10 +5,10 @@ from __future__ import annotations
 from holdfast.base.expect import expect
 from holdfast.base.waiting import Deadline
 from holdfast.checks.inspections import assert_no_differences, inspect_system
-from holdfast.failover.failover import Failover
-from holdfast.runner.grammar import given, then, when
-from holdfast.runner.vocabulary import Duration
+from holdfast.language.grammar import given, then, when
+from holdfast.language.vocabulary import Duration
 from holdfast.scenario.world import Context
+from holdfast.stores.common.failover import Failover
 from holdfast.stores.postgres import backup, rejoin, replica_checks, slots, tables, writer
 from holdfast.stores.postgres.cluster import postgres_of
 from holdfast.stores.postgres.restore import drill

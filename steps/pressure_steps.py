@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from holdfast.checks.web import slowdown
-from holdfast.runner.grammar import then
-from holdfast.runner.vocabulary import Duration
+from holdfast.language.grammar import then
+from holdfast.language.vocabulary import Duration
 from holdfast.scenario.world import Context
 
 

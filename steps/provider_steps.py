@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from holdfast.checks import dependencies
-from holdfast.failover.external import provider
-from holdfast.runner.grammar import then, when
+from holdfast.language.grammar import then, when
 from holdfast.scenario.injection.hits import Hits
 from holdfast.scenario.world import Context, World
+from holdfast.stores.common.external import provider
 
 
 def _hits_of_failover(world: World, store: str) -> Hits:

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from holdfast.failover import failover, isolated_member, readers
-from holdfast.failover.base_store import begin_writing, find_any_store
-from holdfast.runner.grammar import given, then
-from holdfast.runner.vocabulary import Duration
+from holdfast.language.grammar import given, then
+from holdfast.language.vocabulary import Duration
 from holdfast.scenario.traffic import traffic_guard
 from holdfast.scenario.world import Context
+from holdfast.stores.common import failover, isolated_member, readers
+from holdfast.stores.common.base_store import begin_writing, find_any_store
 
 
 @given("messages are being sent to the {store:Store} all the time")

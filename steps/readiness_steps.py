@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from holdfast.checks import part_health, pod_counts
 from holdfast.checks.pod_counts import PodCount
-from holdfast.runner.grammar import given, then
-from holdfast.runner.vocabulary import Duration
+from holdfast.language.grammar import given, then
+from holdfast.language.vocabulary import Duration
 from holdfast.scenario.world import Context
 
 

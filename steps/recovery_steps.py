@@ -8,14 +8,14 @@ from holdfast.base.expect import expect
 from holdfast.checks import dependencies, full_recovery, maintenance, nodes, rolling_drain, served
 from holdfast.checks.web import read_back
 from holdfast.checks.workloads import hung_pod
-from holdfast.failover import failover, isolated_member, ledger, split_brain
-from holdfast.runner.grammar import then
-from holdfast.runner.vocabulary import Duration
+from holdfast.language.grammar import then
+from holdfast.language.vocabulary import Duration
 from holdfast.scenario.incident import incident_of
 from holdfast.scenario.injection.injector import require_fault_injected
 from holdfast.scenario.inspections.comparison import Comparison, has_no_differences
 from holdfast.scenario.judging.judgement import keeps_the_promise
 from holdfast.scenario.world import Context, World
+from holdfast.stores.common import failover, isolated_member, ledger, split_brain
 
 
 @then("customers {are_back:Back} again within {limit:Duration}")

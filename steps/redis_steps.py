@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from holdfast.base.expect import expect
 from holdfast.checks.inspections import store_with_primary
-from holdfast.failover import health_checks
-from holdfast.runner.grammar import given, then
-from holdfast.runner.vocabulary import Duration
+from holdfast.language.grammar import given, then
+from holdfast.language.vocabulary import Duration
 from holdfast.scenario.world import Context
+from holdfast.stores.common import health_checks
 from holdfast.stores.redis import durability, external, failover, memory
 
 

@@ -5,14 +5,14 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from holdfast.base.expect import expect
-from holdfast.checks.watch import change
 from holdfast.checks.workloads import hung_pod, replacement, rollout
 from holdfast.faults import means
-from holdfast.runner.grammar import then, when
-from holdfast.runner.vocabulary import Duration
+from holdfast.language.grammar import then, when
+from holdfast.language.vocabulary import Duration
 from holdfast.scenario.injection.hits import Hit, Whom
 from holdfast.scenario.injection.victim import hits_of_step_arguments
 from holdfast.scenario.world import Context, World
+from holdfast.watch import change
 
 
 @when("{release:Release} is deployed", hits=hits_of_step_arguments)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from holdfast.checks.web import sessions
-from holdfast.runner.grammar import given, then
+from holdfast.language.grammar import given, then
 from holdfast.scenario.world import Context
 
 

@@ -7,13 +7,13 @@ from decimal import Decimal
 from holdfast.base.expect import expect
 from holdfast.checks import failed_requests, served, silence
 from holdfast.checks.web import soak_test
-from holdfast.failover import isolated_member
-from holdfast.failover.base_store import begin_writing, find_any_store
-from holdfast.runner.grammar import given, then, when
-from holdfast.runner.vocabulary import Duration
+from holdfast.language.grammar import given, then, when
+from holdfast.language.vocabulary import Duration
 from holdfast.scenario.incident import incident_of
 from holdfast.scenario.traffic import traffic_guard
 from holdfast.scenario.world import Context
+from holdfast.stores.common import isolated_member
+from holdfast.stores.common.base_store import begin_writing, find_any_store
 
 
 @given("customers are {doing:Doing}")

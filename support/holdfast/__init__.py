@@ -25,16 +25,16 @@ if TYPE_CHECKING:
     from holdfast.base.explanation import Explanation
     from holdfast.base.matchers.base import ComplaintMatcher, without_complaints
     from holdfast.base.waiting import Deadline, eventually, throughout
-    from holdfast.clients.http import HttpRequest, HttpResponse
-    from holdfast.clients.sql import SqlClient, SqlError
     from holdfast.facts.attach import attach_table, attach_text
     from holdfast.facts.redaction import mask_secrets
     from holdfast.faults.pods import PodDeleted
     from holdfast.kube.client import Cluster
     from holdfast.kube.errors import ApiError, NotFound
+    from holdfast.language.grammar import given, then, when
+    from holdfast.language.vocabulary import Duration
+    from holdfast.observer.clients.http import HttpRequest, HttpResponse
+    from holdfast.observer.clients.sql import SqlClient, SqlError
     from holdfast.observer.run import ObserverError
-    from holdfast.runner.grammar import given, then, when
-    from holdfast.runner.vocabulary import Duration
     from holdfast.scenario.fault_control import ScenarioFaults
     from holdfast.scenario.incident import inject
     from holdfast.scenario.platform.installation import HttpClient, Installation
@@ -93,11 +93,11 @@ _MODULES = {
     "ComplaintMatcher": "base.matchers.base",
     "Context": "scenario.world",
     "Deadline": "base.waiting",
-    "Duration": "runner.vocabulary",
+    "Duration": "language.vocabulary",
     "Explanation": "base.explanation",
     "HttpClient": "scenario.platform.installation",
-    "HttpRequest": "clients.http",
-    "HttpResponse": "clients.http",
+    "HttpRequest": "observer.clients.http",
+    "HttpResponse": "observer.clients.http",
     "Installation": "scenario.platform.installation",
     "NotFound": "kube.errors",
     "ObserverError": "observer.run",
@@ -105,8 +105,8 @@ _MODULES = {
     "PodDeleted": "faults.pods",
     "ScenarioFaults": "scenario.fault_control",
     "Skipped": "base.errors",
-    "SqlClient": "clients.sql",
-    "SqlError": "clients.sql",
+    "SqlClient": "observer.clients.sql",
+    "SqlError": "observer.clients.sql",
     "Unknown": "base.errors",
     "Workload": "scenario.platform.workloads",
     "World": "scenario.world",
@@ -115,12 +115,12 @@ _MODULES = {
     "eventually": "base.waiting",
     "expect": "base.expect",
     "format_value": "base.english",
-    "given": "runner.grammar",
+    "given": "language.grammar",
     "inject": "scenario.incident",
     "mask_secrets": "facts.redaction",
-    "then": "runner.grammar",
+    "then": "language.grammar",
     "throughout": "base.waiting",
-    "when": "runner.grammar",
+    "when": "language.grammar",
     "without_complaints": "base.matchers.base",
 }
 

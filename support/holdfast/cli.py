@@ -447,9 +447,7 @@ def _parser() -> argparse.ArgumentParser:
     command("docs", "list the pages of the manual, or print one", _docs).add_argument(
         "page", nargs="?", metavar="NAME", help="the page to print as Markdown, such as `tutorial` or `troubleshoot`"
     )
-    upgrade = command(
-        "upgrade", "update profiles and features written for an earlier release, with backups", _upgrade
-    )
+    upgrade = command("upgrade", "update profiles and features written for an earlier release, with backups", _upgrade)
     upgrade.add_argument("paths", nargs="*", type=Path, metavar="PATH", help="files or folders (default: workspace)")
     upgrade.add_argument("--dry-run", action="store_true", help="only show what would change")
     return parser

@@ -15,8 +15,6 @@ from holdfast.discovery.changes import with_fixes
 from holdfast.discovery.discover import classify_workloads
 from holdfast.discovery.profile_findings import components_by_entry, findings_by_entry
 from holdfast.discovery.workload import workloads
-from holdfast.failover.base_store import BaseStore
-from holdfast.failover.store import Store, takeover_budget
 from holdfast.findings import rules
 from holdfast.findings.commands import kubectl
 from holdfast.findings.finding import Finding
@@ -28,6 +26,8 @@ from holdfast.scenario.judging.blame import is_cited
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import Pod
 from holdfast.scenario.world import World
+from holdfast.stores.common.base_store import BaseStore
+from holdfast.stores.common.store import Store, takeover_budget
 
 _MAX_LOGS = 2
 

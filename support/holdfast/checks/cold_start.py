@@ -11,8 +11,6 @@ from holdfast.base.expect import expect
 from holdfast.base.explanation import Complaint
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK
-from holdfast.failover.failover import Failover, prepare_failover
-from holdfast.failover.store import store_of
 from holdfast.faults.crashes import PodsKilled
 from holdfast.faults.nodes import ClusterPowerOff
 from holdfast.observer.run import ProbeRun
@@ -23,6 +21,8 @@ from holdfast.scenario.injection.injector import injector, node_faults
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import all_pods, only_namespace
 from holdfast.scenario.world import World
+from holdfast.stores.common.failover import Failover, prepare_failover
+from holdfast.stores.common.store import store_of
 from holdfast.verdicts import recovery_budget
 
 POWER_BACK_S = 120.0  # seconds until every node is powered on again, even if holdfast has died

@@ -14,10 +14,6 @@ from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.checks import served
 from holdfast.checks.web.visitors import PageTraffic
-from holdfast.failover import failover, failures
-from holdfast.failover.base_store import begin_writing, find_any_store
-from holdfast.failover.external import provider
-from holdfast.failover.external.provider import ProviderFailover
 from holdfast.faults import means
 from holdfast.kube import ApiError
 from holdfast.observer.writer_limits import limit_writers
@@ -32,6 +28,10 @@ from holdfast.scenario.traffic import OUTSIDE, Traffic, streams
 from holdfast.scenario.traffic.traffic_guard import guard_of
 from holdfast.scenario.traffic.watch import FULL_RECOVERY_S
 from holdfast.scenario.world import World
+from holdfast.stores.common import failover, failures
+from holdfast.stores.common.base_store import begin_writing, find_any_store
+from holdfast.stores.common.external import provider
+from holdfast.stores.common.external.provider import ProviderFailover
 from holdfast.verdicts.downtime import Moment, downtime
 
 _WRITES_TO_PROVE_RECOVERY = 10  # consecutive successes

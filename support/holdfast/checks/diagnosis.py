@@ -17,7 +17,6 @@ from holdfast.base.explanation import CAUSE, Complaint, Detail
 from holdfast.base.waiting import Deadline
 from holdfast.checks.autoscaler.autoscaler import autoscaler_namespace
 from holdfast.facts.stored_secrets import OutputMasker, log_masker
-from holdfast.failover.store import Store
 from holdfast.faults import intents
 from holdfast.kube import ApiError, Json
 from holdfast.kube.lookups import condition_of
@@ -31,6 +30,7 @@ from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.services import endpoints_without_listener
 from holdfast.scenario.platform.store_abilities import DiagnosesFailover
 from holdfast.scenario.platform.workloads import Pod, all_pods
+from holdfast.stores.common.store import Store
 
 PROMISED_TAKEOVER_S = 30.0  # the business limit of a failover
 _METRICS = "v1beta1.metrics.k8s.io"

@@ -9,7 +9,6 @@ from itertools import chain
 from holdfast.base.errors import Skipped, Unknown
 from holdfast.base.explanation import Complaint
 from holdfast.checks.web.reach.proof import has_website_traffic, nodes_with_traffic
-from holdfast.failover.store import Store
 from holdfast.faults.base import blast_radius_of
 from holdfast.findings import rules
 from holdfast.kube import Json
@@ -21,6 +20,7 @@ from holdfast.scenario.judging.blame import record_causes
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import all_pods
 from holdfast.scenario.world import World
+from holdfast.stores.common.store import Store
 from holdfast.verdicts.verdict import Measurement
 
 

@@ -16,11 +16,11 @@ from holdfast.checks import cold_start
 from holdfast.checks.lost_pods import lost_pods
 from holdfast.checks.workloads import hung_pod, liveness, replacement
 from holdfast.facts.inferences import attach_inference
-from holdfast.failover.base_store import BaseStore
 from holdfast.scenario.incident import Incident
 from holdfast.scenario.injection import injector as fault_injection
 from holdfast.scenario.platform.workloads import Pod, Workload, have_all_pods_ready
 from holdfast.scenario.world import World
+from holdfast.stores.common.base_store import BaseStore
 
 WHOLE_SYSTEM, WEBSITE = "whole system", "website"
 _LAST_CHECK_S = 2.0  # how long a store is still polled if its limit has already passed

@@ -14,13 +14,13 @@ from holdfast.checks.configuration import configuration, in_use
 from holdfast.checks.quota import capacity, quota, usage
 from holdfast.checks.workloads import readiness, restarts
 from holdfast.facts.attach import attach_text
-from holdfast.failover.base_store import BaseStore, find_any_store, no_primary_skip
-from holdfast.failover.health_checks import InspectedMembers, InspectedPrimary
-from holdfast.failover.store import Store
 from holdfast.scenario.inspections.results import Inspection, conforms_to_profile
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import Workload
 from holdfast.scenario.world import World
+from holdfast.stores.common.base_store import BaseStore, find_any_store, no_primary_skip
+from holdfast.stores.common.health_checks import InspectedMembers, InspectedPrimary
+from holdfast.stores.common.store import Store
 
 LookUp = Callable[[World], object]  # returns the object that the following Then steps check
 Result = TypeVar("Result")

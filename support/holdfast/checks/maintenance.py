@@ -15,8 +15,6 @@ from holdfast.checks import budgets, failure_domains
 from holdfast.checks.workloads.replacement import start_counting_requests
 from holdfast.facts.attach import attach_table
 from holdfast.facts.caveats import attach_caveat
-from holdfast.failover.base_store import BaseStore, find_any_store
-from holdfast.failover.failover import prepare_failover, prepare_store_incident
 from holdfast.faults import means
 from holdfast.faults.drain import NodeDrained, why_no_drain
 from holdfast.faults.node_agent.fault import JobSettings
@@ -31,6 +29,8 @@ from holdfast.scenario.injection.victim import Victim, VictimAction, incident_ac
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.store_workload import StoreWorkload
 from holdfast.scenario.world import World
+from holdfast.stores.common.base_store import BaseStore, find_any_store
+from holdfast.stores.common.failover import prepare_failover, prepare_store_incident
 
 _DRAINED = "is drained"
 MAX_CORDON_S = 480.0  # the five minutes that are promised for the drain, plus time to judge it

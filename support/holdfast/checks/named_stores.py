@@ -7,12 +7,12 @@ from dataclasses import replace
 from typing import Any
 
 from holdfast.checks import maintenance
-from holdfast.failover import failures
 from holdfast.profiles import Profile
 from holdfast.profiles.stores import member_of
 from holdfast.scenario.injection.hits import Hits, hits_of
 from holdfast.scenario.injection.victim import Victim, VictimAction, merge_victims
 from holdfast.scenario.world import World
+from holdfast.stores.common import failures
 
 
 def victims(profiles: Iterable[Profile]) -> list[Victim]:

@@ -13,7 +13,11 @@ from holdfast.base.english import the
 from holdfast.base.errors import Skipped, Unknown
 from holdfast.base.hosts import with_port
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.clients.reachability import (
+from holdfast.facts.attach import attach_text
+from holdfast.facts.caveats import attach_caveat
+from holdfast.kube import ApiError
+from holdfast.observer import install
+from holdfast.observer.clients.reachability import (
     ConnectionOutcome,
     ConnectionResult,
     ConnectionTarget,
@@ -21,10 +25,6 @@ from holdfast.clients.reachability import (
     try_targets,
     try_tcp_connects,
 )
-from holdfast.facts.attach import attach_text
-from holdfast.facts.caveats import attach_caveat
-from holdfast.kube import ApiError
-from holdfast.observer import install
 from holdfast.observer.probe_pods import CONTAINER, ProbePod, ProbePods
 from holdfast.profiles.stores import Server
 from holdfast.profiles.workload import WorkloadSection

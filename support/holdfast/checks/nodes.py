@@ -15,8 +15,6 @@ from holdfast.checks import failure_domains
 from holdfast.checks.web.reach.proof import has_website_traffic, nodes_with_traffic
 from holdfast.checks.workloads.replacement import await_all_replicas
 from holdfast.facts.attach import attach_measurements
-from holdfast.failover import failures
-from holdfast.failover.store import Store
 from holdfast.faults import means
 from holdfast.faults.nodes import NodeFailure
 from holdfast.findings import rules
@@ -36,6 +34,8 @@ from holdfast.scenario.platform.workloads import Pod, Workload, WorkloadState
 from holdfast.scenario.traffic import THROUGH, Traffic
 from holdfast.scenario.traffic.spec import TrafficSpec
 from holdfast.scenario.world import World
+from holdfast.stores.common import failures
+from holdfast.stores.common.store import Store
 from holdfast.verdicts import recovery_budget
 from holdfast.verdicts.downtime import Moment
 from holdfast.verdicts.verdict import Measurement, measure

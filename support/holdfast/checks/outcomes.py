@@ -12,8 +12,6 @@ from holdfast.checks import failed_requests, served
 from holdfast.checks.web import read_back
 from holdfast.checks.web.visitors import PageTraffic
 from holdfast.checks.workloads.replacement import SampleStart
-from holdfast.failover import ledger, readers
-from holdfast.failover.failover import Failover
 from holdfast.journeys.repeated import JourneyTraffic
 from holdfast.profiles.stores import DATABASE, QUEUE, member_of
 from holdfast.scenario.incident import Incident, incident_of
@@ -21,6 +19,8 @@ from holdfast.scenario.inspections.comparison import has_no_differences
 from holdfast.scenario.judging.judgement import keeps_the_promise
 from holdfast.scenario.traffic import Traffic, Writers, streams
 from holdfast.scenario.world import World
+from holdfast.stores.common import ledger, readers
+from holdfast.stores.common.failover import Failover
 from holdfast.verdicts.downtime import downtime
 
 HOW_TO_WRITE = (

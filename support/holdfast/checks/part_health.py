@@ -20,11 +20,11 @@ from holdfast.checks.web.pages import open_page, page_problem
 from holdfast.checks.web.site import SiteInstallation
 from holdfast.checks.workloads.hung_pod import HungPod
 from holdfast.checks.workloads.liveness import HungProcess
-from holdfast.failover.base_store import BaseStore
 from holdfast.scenario.incident import Incident
 from holdfast.scenario.injection.injector import recovery_tracker_of
 from holdfast.scenario.platform.workloads import Workload
 from holdfast.scenario.world import World
+from holdfast.stores.common.base_store import BaseStore
 
 
 def require_healthy(world: World, part: str) -> None:

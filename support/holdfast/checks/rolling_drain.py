@@ -12,8 +12,8 @@ from holdfast.base.errors import Broken, Skipped, Unknown, explanation_of
 from holdfast.base.expect import expect
 from holdfast.base.explanation import Complaint, Detail, Explanation
 from holdfast.checks import budgets, maintenance
+from holdfast.checks.endurance.measuring import keep_measuring
 from holdfast.checks.failure_domains import LostFailureDomain
-from holdfast.checks.watch.endurance import keep_measuring
 from holdfast.checks.web.causes import causes_of_errors
 from holdfast.checks.workloads.fault_window import FaultWindow, measure_window
 from holdfast.checks.workloads.replacement import start_counting_requests

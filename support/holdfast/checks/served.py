@@ -16,13 +16,13 @@ from holdfast.checks.autoscaler.peak_record import LoadPeak
 from holdfast.checks.web.causes import causes_of_errors
 from holdfast.checks.workloads import fault_window, rollout
 from holdfast.checks.workloads.replacement import Deletion, SampleStart, await_all_replicas
-from holdfast.failover.failover import Failover
 from holdfast.profiles.stores import CACHE
 from holdfast.scenario.incident import Incident
 from holdfast.scenario.judging.outages import longest_gaps
 from holdfast.scenario.platform.workloads import Pod
 from holdfast.scenario.traffic import INSTANCES, Traffic, Writers
 from holdfast.scenario.world import AboutTraffic, World
+from holdfast.stores.common.failover import Failover
 from holdfast.verdicts.attempts import Attempt, Journal
 from holdfast.verdicts.downtime import format_downtime
 from holdfast.verdicts.gaps import SuccessGap

@@ -8,12 +8,12 @@ from math import inf
 
 from holdfast.checks.workloads import fault_window, rollout
 from holdfast.checks.workloads.hung_pod import HungPod
-from holdfast.failover.failover import Failover
 from holdfast.faults.base import Injection
 from holdfast.scenario.incident import Incident, WorkloadIncident
 from holdfast.scenario.injection.injector import find_injector
 from holdfast.scenario.traffic import streams
 from holdfast.scenario.world import World
+from holdfast.stores.common.failover import Failover
 from holdfast.verdicts.downtime import Moment
 from holdfast.verdicts.recovery_budget import NOT_DERIVED
 

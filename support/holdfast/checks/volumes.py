@@ -8,12 +8,11 @@ from dataclasses import dataclass
 from holdfast.base.english import the
 from holdfast.base.errors import Unknown, explanation_of
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.clients.sql import SqlError
-from holdfast.failover.base_store import find_any_store
 from holdfast.kube import Json
 from holdfast.kube.quantities import amount
 from holdfast.kube.references import reference_to, resolve
 from holdfast.kube.workloads import claims_of, is_finished
+from holdfast.observer.clients.sql import SqlError
 from holdfast.observer.observer import ObserverError, RespError
 from holdfast.profiles import Profile
 from holdfast.profiles.stores import DATABASE, Server
@@ -22,6 +21,7 @@ from holdfast.scenario.platform import workloads
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.mounts import mount_point
 from holdfast.scenario.platform.workloads import Pod, read_pod
+from holdfast.stores.common.base_store import find_any_store
 
 
 @dataclass(frozen=True, slots=True)

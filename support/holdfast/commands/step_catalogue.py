@@ -15,9 +15,9 @@ from behave.matchers import ParseMatcher
 
 from holdfast.base.paths import shipped_dir
 from holdfast.journeys import step_text
-from holdfast.runner.grammar import current_pattern_of
-from holdfast.runner.own_steps import registry
-from holdfast.runner.vocabulary import all_victims, phrases_by_type, registered_scope
+from holdfast.language.grammar import current_pattern_of
+from holdfast.language.own_steps import registry
+from holdfast.language.vocabulary import all_victims, phrases_by_type, registered_scope
 from holdfast.scenario.injection.victim import VictimAction
 
 _ORDER = ("given", "when", "then")

@@ -12,12 +12,12 @@ from pathlib import Path
 from typing import Any
 
 from holdfast.commands.step_catalogue import StepCatalogue
+from holdfast.language import vocabulary
+from holdfast.language.grammar import current_pattern_of
+from holdfast.language.wording.words import rewordings
 from holdfast.profiles.stores import KINDS
-from holdfast.runner import vocabulary
 from holdfast.runner.feature_targets import runs_for
-from holdfast.runner.grammar import current_pattern_of
 from holdfast.runner.step_examples import ExampleStep, example_steps, with_sample_values
-from holdfast.runner.wording.words import rewordings
 
 _OWN_TOPIC = "Your own steps"
 # Each topic with its files in steps/, in the order in which a scenario needs them.

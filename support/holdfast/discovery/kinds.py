@@ -12,7 +12,7 @@ from holdfast.profiles import stores
 
 
 class DiscoveringKind(stores.SectionKind, Protocol):
-    """The members of a store plugin that discovery uses. `holdfast.failover.store_kind.Kind` explains them."""
+    """The members of a store plugin that discovery uses. `holdfast.stores.common.store_kind.Kind` explains them."""
 
     promises: str
     runs: Callable[[DeclaredWorkload], object]

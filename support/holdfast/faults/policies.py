@@ -8,7 +8,6 @@ from dataclasses import dataclass, field
 from hamcrest import equal_to
 
 from holdfast.base.errors import unsafe_target
-from holdfast.clients.reachability import ConnectionOutcome, ConnectionTarget, try_targets, try_tcp_connects
 from holdfast.faults import effects
 from holdfast.faults.changes import SpecChange, reverted_object_names
 from holdfast.faults.intents import Remedy
@@ -19,6 +18,7 @@ from holdfast.kube import Json
 from holdfast.kube.client import Cluster
 from holdfast.kube.rbac import Permission
 from holdfast.kube.selectors import selects
+from holdfast.observer.clients.reachability import ConnectionOutcome, ConnectionTarget, try_targets, try_tcp_connects
 
 _KIND = "networkpolicies"
 _CONNECT_TIMEOUT_S = 2.0  # a connection inside the cluster takes milliseconds

@@ -15,7 +15,6 @@ from holdfast.base.errors import Unknown
 from holdfast.base.explanation import Detail, Explanation
 from holdfast.base.public_text import PUBLIC_TEXT
 from holdfast.base.terminal import activity
-from holdfast.clients.http import UNVERIFIED_REMEDY
 from holdfast.facts.caveats import attach_caveat
 from holdfast.facts.redaction import REDACTOR, redact
 from holdfast.journeys import script
@@ -27,6 +26,7 @@ from holdfast.observer.agent.failure import NetworkFailure
 from holdfast.observer.agent.journeys.performer import SEQ, ActionResult
 from holdfast.observer.agent.journeys.sign_in import Grant, apply_grant, session_uses_grant
 from holdfast.observer.agent.web import TOO_MANY_REQUESTS
+from holdfast.observer.clients.http import UNVERIFIED_REMEDY
 from holdfast.observer.run import ObserverError
 from holdfast.profiles.actions import Action
 from holdfast.scenario.platform.installation import Installation

@@ -15,9 +15,6 @@ from typing import Any
 
 from holdfast.base.errors import Unknown, explanation_of
 from holdfast.base.waiting import SYSTEM_CLOCK
-from holdfast.clients.http import HttpRequest
-from holdfast.clients.sql import SqlResult
-from holdfast.clients.unreadable import unreadable_body
 from holdfast.kube import Json
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import ApiError, TruncatedResponse
@@ -26,6 +23,9 @@ from holdfast.observer import agents, heartbeat, token
 from holdfast.observer.agent.bootstrap import CANNOT_LOAD, NEEDS_BUNDLE
 from holdfast.observer.agent.failure import NetworkFailure
 from holdfast.observer.bundle import BundleRejected, bundle_for, requirements_of
+from holdfast.observer.clients.http import HttpRequest
+from holdfast.observer.clients.sql import SqlResult
+from holdfast.observer.clients.unreadable import unreadable_body
 from holdfast.observer.clock import ClockReading, read_clock
 from holdfast.observer.install import INSTANCE, NAMESPACE, ROLE, NotInstalled
 from holdfast.observer.placement import CONTROL_PLANE, Placement, is_staying

@@ -10,10 +10,6 @@ A new kind of fault subclasses `BaseFault`, and declares its `effects` in a `Fau
 can list it.
 """
 
-from holdfast.failover.api_outage import cut_off_from_api
-from holdfast.failover.application_partition import cut_off_application
-from holdfast.failover.failover import prepare_failover
-from holdfast.failover.health_checks import reject_data_loss_risk
 from holdfast.faults import effects, means
 from holdfast.faults.base import Fault, NothingToRevert
 from holdfast.faults.crashes import PodsKilled
@@ -30,6 +26,10 @@ from holdfast.scenario.fault_control import ScenarioFaults
 from holdfast.scenario.injection.hits import Hit, Whom, store
 from holdfast.scenario.injection.victim import Victim, incident_action, run, stored_action
 from holdfast.scenario.platform.workloads import PodLoss
+from holdfast.stores.common.api_outage import cut_off_from_api
+from holdfast.stores.common.application_partition import cut_off_application
+from holdfast.stores.common.failover import prepare_failover
+from holdfast.stores.common.health_checks import reject_data_loss_risk
 
 __all__ = [
     "EXEC_IN_PODS",

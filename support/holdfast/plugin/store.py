@@ -40,29 +40,17 @@ from holdfast.base.inferred import mark_inferred
 from holdfast.base.matchers import ComplaintMatcher, Final, without_complaints
 from holdfast.base.plugins import Plugins
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, eventually, is_cluster_connection_error, throughout
-from holdfast.clients.http import HttpResponse
-from holdfast.clients.sql import SqlAccount, SqlClient, SqlError
 from holdfast.facts.attach import attach_table
 from holdfast.facts.caveats import attach_caveat
 from holdfast.facts.folders import is_watch_run
 from holdfast.facts.inferences import attach_inference
 from holdfast.facts.redaction import mask_secrets
-from holdfast.failover.access import Access, access_denied, collect_all_problems
-from holdfast.failover.base_store import BaseStore, begin_writing, start_consumer, start_member_writer
-from holdfast.failover.credentials import password_of, read_unmasked_secret, require_hosts_in_cluster, tls_of
-from holdfast.failover.external.store import Identity, NoAnswer, OutsideStore
-from holdfast.failover.failover import Failover
-from holdfast.failover.ledger import check_confirmed_data
-from holdfast.failover.primary_service import PrimaryService, ServiceBackends
-from holdfast.failover.setup_wait import await_no_problems
-from holdfast.failover.store import Leadership, PartitionedStore, Store
-from holdfast.failover.store_kind import Kind
-from holdfast.failover.switchover import Switchover
-from holdfast.failover.writers import EndpointWriters
 from holdfast.findings import rules
 from holdfast.findings.change import Change
 from holdfast.findings.finding import Finding, Rule, Stops
 from holdfast.kube.workloads import mounts_only_ephemeral
+from holdfast.observer.clients.http import HttpResponse
+from holdfast.observer.clients.sql import SqlAccount, SqlClient, SqlError
 from holdfast.observer.leftovers import Leftover, LeftoverCounter
 from holdfast.observer.observer import RespError, ServerUnreachable
 from holdfast.observer.plan import MAX_PROBE_RUN_S, ProbePlan, StoreProbe
@@ -108,6 +96,18 @@ from holdfast.scenario.platform.workloads import Pod, Workload
 from holdfast.scenario.traffic import DIRECT, MINORITY, Traffic, Writers, new_ledger
 from holdfast.scenario.traffic.spec import WritersSpec
 from holdfast.scenario.world import World
+from holdfast.stores.common.access import Access, access_denied, collect_all_problems
+from holdfast.stores.common.base_store import BaseStore, begin_writing, start_consumer, start_member_writer
+from holdfast.stores.common.credentials import password_of, read_unmasked_secret, require_hosts_in_cluster, tls_of
+from holdfast.stores.common.external.store import Identity, NoAnswer, OutsideStore
+from holdfast.stores.common.failover import Failover
+from holdfast.stores.common.ledger import check_confirmed_data
+from holdfast.stores.common.primary_service import PrimaryService, ServiceBackends
+from holdfast.stores.common.setup_wait import await_no_problems
+from holdfast.stores.common.store import Leadership, PartitionedStore, Store
+from holdfast.stores.common.store_kind import Kind
+from holdfast.stores.common.switchover import Switchover
+from holdfast.stores.common.writers import EndpointWriters
 from holdfast.verdicts.checkers import AtLeastOnce, Converged, NothingLost, Unique
 from holdfast.verdicts.downtime import Downtime
 from holdfast.verdicts.history import Checker, History, Operation, ReadBack, Reading

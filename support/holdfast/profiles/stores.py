@@ -230,7 +230,7 @@ def _is_inherited(section: type[Server], key: str, base: type[WorkloadSection]) 
 
 
 class SectionKind(Protocol):
-    """The members of a store plugin that profiles need. `holdfast.failover.store_kind.Kind` has them all."""
+    """The members of a store plugin that profiles need. `holdfast.stores.common.store_kind.Kind` has them all."""
 
     title: str
     section: type[StoreSection]

@@ -7,11 +7,11 @@ from dataclasses import dataclass
 from datetime import date
 from typing import Any
 
+from holdfast.language.own_steps import meaning_of
+from holdfast.language.spelling import normalize_units
 from holdfast.profiles import Profile
 from holdfast.profiles.limit_checks import then_steps, whole_words
 from holdfast.profiles.overrides import ChangedLimit
-from holdfast.runner.own_steps import meaning_of
-from holdfast.runner.reading.spelling import normalize_units
 
 
 @dataclass(frozen=True)

@@ -9,18 +9,8 @@ from typing import Any
 from holdfast.base.errors import Refusal
 from holdfast.checks import maintenance
 from holdfast.kube.errors import api_errors_as_refusals
-from holdfast.runner import (
-    advising,
-    context_state,
-    lifecycle,
-    needs,
-    outline_rows,
-    planned_steps,
-    rerun,
-    shared_faults,
-    step_faults,
-    stopping,
-)
+from holdfast.language import context_state, step_faults
+from holdfast.runner import advising, lifecycle, needs, outline_rows, planned_steps, rerun, shared_faults, stopping
 from holdfast.runner.feature_targets import target_of_feature
 from holdfast.runner.handover import hand_over_from_default_runner
 from holdfast.runner.tags import is_requested_wip

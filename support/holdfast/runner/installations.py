@@ -11,9 +11,9 @@ from holdfast.facts.redaction import REDACTOR
 from holdfast.facts.stored_secrets import mask_stored_credentials, protect_user_names
 from holdfast.journeys.script import secret_variables
 from holdfast.kube import ApiError, Cluster
+from holdfast.language import vocabulary
 from holdfast.profiles import Profile
 from holdfast.profiles.systems import resolved, systems_in
-from holdfast.runner import vocabulary
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.world import World
 

@@ -12,8 +12,6 @@ from holdfast.base.errors import Skipped
 from holdfast.checks.failure_domains import why_no_zones
 from holdfast.clusters import lab
 from holdfast.clusters.base import ClusterProvider
-from holdfast.failover.external import opt_in
-from holdfast.failover.store_kind import KINDS
 from holdfast.faults import volumes
 from holdfast.faults.drain import why_no_drain
 from holdfast.faults.node_agent.fault import why_no_agent
@@ -29,6 +27,8 @@ from holdfast.runner import netpol_preflight, rbac
 from holdfast.runner.run_hooks import hooks_for
 from holdfast.runner.tags import Tag
 from holdfast.scenario.platform.store_workload import workload_class_for
+from holdfast.stores.common.external import opt_in
+from holdfast.stores.common.store_kind import KINDS
 
 T = TypeVar("T")
 

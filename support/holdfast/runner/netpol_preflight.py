@@ -13,9 +13,9 @@ from hamcrest import equal_to
 from holdfast.base.cleaning import CleanUps
 from holdfast.base.errors import Broken, Unknown, explanation_of
 from holdfast.base.waiting import Deadline, eventually
-from holdfast.clients.reachability import ConnectionOutcome, ConnectionTarget, try_tcp_connects
 from holdfast.kube import Cluster
 from holdfast.kube.admission import NotAdmitted
+from holdfast.observer.clients.reachability import ConnectionOutcome, ConnectionTarget, try_tcp_connects
 from holdfast.observer.probe_pods import CONTAINER, ECHO_PORT, ProbePods, remove_abandoned_namespaces
 from holdfast.profiles.observer import ObserverSection
 

@@ -6,13 +6,13 @@ from collections.abc import Callable, Mapping, Sequence
 from datetime import UTC, datetime
 from typing import Any
 
-from holdfast.failover.store_kind import KINDS
 from holdfast.profiles import Profile
 from holdfast.profiles.subject import narrow_profile
 from holdfast.runner.feature_targets import target_of_feature
 from holdfast.runner.needs import effective_needs, why_subject_is_protected
 from holdfast.runner.order import selected_scenarios
 from holdfast.runner.tags import is_requested_wip, needs, promise_ids, why_disabled
+from holdfast.stores.common.store_kind import KINDS
 
 
 def deselect(

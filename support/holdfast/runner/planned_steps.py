@@ -16,16 +16,16 @@ from holdfast.base.paths import is_user_feature
 from holdfast.checks import outcomes, served, shared_incidents
 from holdfast.checks.web.opened_page import PagesAreChecked
 from holdfast.checks.workloads.replacement import SampleStart
-from holdfast.failover.base_store import begin_writing, find_any_store
-from holdfast.failover.failover import Failover
+from holdfast.language.traffic_plan import EVERY_STREAM, JUDGING, PlannedStep, Role, TrafficPlan, mistakes_in, plan_of
 from holdfast.runner.basic_steps import checks_a_page
-from holdfast.runner.traffic_plan import EVERY_STREAM, JUDGING, PlannedStep, Role, TrafficPlan, mistakes_in, plan_of
 from holdfast.scenario.incident import Incident
 from holdfast.scenario.injection.injector import injector
 from holdfast.scenario.judging.outages import publish
 from holdfast.scenario.traffic import streams
 from holdfast.scenario.traffic.traffic_guard import start_traffic
 from holdfast.scenario.world import World
+from holdfast.stores.common.base_store import begin_writing, find_any_store
+from holdfast.stores.common.failover import Failover
 
 
 def run_step(world: World, scenario: Any, step: Any, run: Callable[[], None]) -> None:

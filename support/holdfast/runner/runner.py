@@ -28,8 +28,9 @@ from holdfast.base.terminal import HEARTBEAT
 from holdfast.clusters import choice
 from holdfast.facts.commands import has_failed_command
 from holdfast.facts.folders import require_writable_results_dir, results_dir
-from holdfast.failover.external import opt_in
 from holdfast.kube.errors import api_errors_as_refusals
+from holdfast.language.own_steps import readings_of
+from holdfast.language.spelling import normalize_undefined_steps
 from holdfast.profiles import GENERAL_FOLDERS, Profile, load_profile, profile_names
 from holdfast.profiles.systems import SYSTEMS
 from holdfast.report import result_files
@@ -48,9 +49,7 @@ from holdfast.runner import (
 from holdfast.runner.console.formatter import ConsoleFormatter
 from holdfast.runner.feature_targets import expand_for_targets, may_run, target_of_feature
 from holdfast.runner.order import disruption_level_of, selected_scenarios
-from holdfast.runner.own_steps import readings_of
 from holdfast.runner.reading import allure_plan, behave_settings, mistakes, selection, unrequested_faults
-from holdfast.runner.reading.spelling import normalize_undefined_steps
 from holdfast.runner.reporters import replace_reporters
 from holdfast.runner.rerun import deselect_finished
 from holdfast.runner.scenario_checks import (
@@ -59,6 +58,7 @@ from holdfast.runner.scenario_checks import (
     reject_faults_without_configuration,
 )
 from holdfast.runner.workspace import require_holdfast_runner
+from holdfast.stores.common.external import opt_in
 
 # behave has no setting for how it reads a file, and knows neither byte order marks nor no-break spaces.
 parser.parse_file = lambda filename, language=None: read(Path(filename), language)
@@ -205,7 +205,7 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
         if not self.uses_holdfast:
             super().load_step_definitions(extra_step_paths)
             return
-        from holdfast.runner import vocabulary
+        from holdfast.language import vocabulary
 
         folders = [project / self.config.steps_dir for project in self._project_folders() if project != shipped_dir()]
         team_folders = [str(folder) for folder in folders if folder.is_dir()]

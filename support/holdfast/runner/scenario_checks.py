@@ -11,9 +11,9 @@ from behave.step_registry import StepRegistry
 
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.paths import workspace_dir
-from holdfast.runner.grammar import is_disruptive
+from holdfast.language.grammar import is_disruptive
+from holdfast.language.own_steps import readings_of
 from holdfast.runner.order import selected_scenarios
-from holdfast.runner.own_steps import readings_of
 from holdfast.runner.reading import mistakes
 from holdfast.runner.workspace import configuration_files
 

@@ -11,10 +11,10 @@ from typing import Any
 
 from holdfast.base.catalogue import promises
 from holdfast.base.errors import Refusal
+from holdfast.language.own_steps import meaning_of
 from holdfast.profiles.names import GENERAL_FOLDERS
 from holdfast.report.labels import system_of
 from holdfast.runner.order import injects_faults
-from holdfast.runner.own_steps import meaning_of
 
 
 def promises_of_then_steps(scenario: Any) -> list[str]:

@@ -11,8 +11,8 @@ from typing import Any
 from holdfast.faults import means
 from holdfast.faults.means import Means
 from holdfast.findings.finding import PromiseIds
-from holdfast.runner.step_faults import declared_faults_of
-from holdfast.runner.traffic_plan import PlannedStep, Role, plan_of
+from holdfast.language.step_faults import declared_faults_of
+from holdfast.language.traffic_plan import PlannedStep, Role, plan_of
 from holdfast.scenario.injection.hits import Hit, Whom
 from holdfast.scenario.world import World
 

@@ -9,16 +9,16 @@ from pathlib import Path
 from typing import Any
 
 from holdfast.journeys import step_text
+from holdfast.language import vocabulary
+from holdfast.language.grammar import current_pattern_of
+from holdfast.language.own_steps import registry
+from holdfast.language.wording.reading import PARAMETER, Reading
+from holdfast.language.wording.table import read_table
 from holdfast.profiles import Profile
 from holdfast.profiles.stores import KINDS, QUEUE, member_of
 from holdfast.profiles.systems import systems_in
-from holdfast.runner import vocabulary
 from holdfast.runner.feature_targets import ANY_STORE
-from holdfast.runner.grammar import current_pattern_of
 from holdfast.runner.inapplicable_steps import applicability_in
-from holdfast.runner.own_steps import registry
-from holdfast.runner.wording.reading import PARAMETER, Reading
-from holdfast.runner.wording.table import read_table
 
 # Values for the parameters that have no list of words, by the parameter's name or else by its type.
 _SAMPLES = {

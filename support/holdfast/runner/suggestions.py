@@ -18,19 +18,19 @@ from behave.step_registry import StepRegistry
 from holdfast.base.feature_files import features_of
 from holdfast.base.paths import is_user_feature
 from holdfast.journeys.step_text import CUSTOMER_PATTERN
+from holdfast.language.own_steps import readings_of
+from holdfast.language.wording import similarity
+from holdfast.language.wording.names import find_missing_store, short_site_name
+from holdfast.language.wording.reading import is_journey
+from holdfast.language.wording.sentences import DURATION, ONLY_SUGGESTED
+from holdfast.language.wording.tokens import Tokens, is_too_long, tokenize
+from holdfast.language.wording.translator import Translator
 from holdfast.migrations.steps import successors
 from holdfast.profiles.stores import CACHE, DATABASE, QUEUE
 from holdfast.profiles.systems import SYSTEMS
 from holdfast.report.labels import system_of
 from holdfast.runner.inapplicable_steps import applicability_in
-from holdfast.runner.own_steps import readings_of
 from holdfast.runner.step_examples import action_examples, unchecked_examples, with_sample_values
-from holdfast.runner.wording import similarity
-from holdfast.runner.wording.names import find_missing_store, short_site_name
-from holdfast.runner.wording.reading import is_journey
-from holdfast.runner.wording.sentences import DURATION, ONLY_SUGGESTED
-from holdfast.runner.wording.tokens import Tokens, is_too_long, tokenize
-from holdfast.runner.wording.translator import Translator
 
 _STEP_TYPES = ("given", "when", "then")
 _MAX_SUGGESTIONS = 3

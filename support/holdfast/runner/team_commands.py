@@ -8,10 +8,10 @@ from typing import Any
 from holdfast.base.errors import Skipped
 from holdfast.base.paths import path_in_workspace
 from holdfast.base.terminal import write
-from holdfast.checks.watch.command_step import run_command
+from holdfast.language.context_state import world_of
 from holdfast.report.behave_record import FINISHED_IDS_KEY
 from holdfast.runner.console.formatter import ConsoleFormatter
-from holdfast.runner.context_state import world_of
+from holdfast.watch.command_step import run_command
 
 
 def run_in_scenario(context: Any, name: str) -> None:

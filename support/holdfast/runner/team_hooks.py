@@ -6,7 +6,7 @@ from collections.abc import Callable, Mapping
 from functools import wraps
 from typing import Any
 
-from holdfast.runner.context_state import world_of
+from holdfast.language.context_state import world_of
 
 Hook = Callable[..., None]
 

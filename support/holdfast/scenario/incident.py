@@ -16,11 +16,11 @@ from holdfast.base.errors import Unknown
 from holdfast.base.explanation import Complaint
 from holdfast.base.matchers import without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
-from holdfast.clients.sql import SqlError
 from holdfast.faults.base import Fault, Injection
 from holdfast.findings.finding import Finding
 from holdfast.findings.rules import SINGLE_REPLICA
 from holdfast.kube import ApiError
+from holdfast.observer.clients.sql import SqlError
 from holdfast.scenario.injection.injector import injector, recovery_tracker_of, warm_up
 from holdfast.scenario.judging.blame import record_causes
 from holdfast.scenario.judging.judgement import (

@@ -19,12 +19,12 @@ from holdfast.base.cleaning import CleanUps
 from holdfast.base.errors import Broken, Unknown
 from holdfast.base.explanation import Explanation
 from holdfast.base.waiting import Deadline
-from holdfast.clients.sql import SqlError
 from holdfast.facts.attach import attach_text
 from holdfast.facts.timeline import TimelineEvent
 from holdfast.faults.base import Injection
 from holdfast.findings.finding import Finding
 from holdfast.kube import ApiError
+from holdfast.observer.clients.sql import SqlError
 from holdfast.observer.observer import ObserverError
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.suite import Component, Suite

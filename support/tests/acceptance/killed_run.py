@@ -8,7 +8,6 @@ from collections.abc import Callable, Mapping
 from holdfast.base.limits import Limits
 from holdfast.base.paths import state_dir
 from holdfast.base.waiting import SYSTEM_CLOCK
-from holdfast.clients.reachability import ConnectionTarget
 from holdfast.faults.base import Fault
 from holdfast.faults.crashes import ProcessesKilled
 from holdfast.faults.nodes import NodeFault
@@ -18,6 +17,7 @@ from holdfast.faults.processes import ContainerRef, ProcessesFrozen
 from holdfast.faults.releases import RolloutFault
 from holdfast.faults.volumes import VolumeFull
 from holdfast.kube import Cluster
+from holdfast.observer.clients.reachability import ConnectionTarget
 from holdfast.profiles import load_profile
 from holdfast.runner.cluster_setup import open_fault_session
 from holdfast.stores.redis.cluster import SERVER_PROCESSES as REDIS_SERVER

@@ -20,13 +20,13 @@ from typing import Any
 
 from holdfast.base.errors import Unknown
 from holdfast.checks import served
-from holdfast.checks.watch import judging
-from holdfast.checks.watch.change import ChangeIncident, TeamChange
-from holdfast.checks.watch.endurance import keep_measuring
+from holdfast.checks.endurance.measuring import keep_measuring
 from holdfast.faults.base import Injection
 from holdfast.observer.on_host import HostAgent
 from holdfast.scenario.judging.outages import unreported_outages
 from holdfast.scenario.judging.timeline import build_timeline
+from holdfast.watch import judging
+from holdfast.watch.change import ChangeIncident, TeamChange
 from support.tests.controls.control import fake
 from support.tests.journeys.lab import Cluster, Lab, Scenario
 

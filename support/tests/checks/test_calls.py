@@ -19,11 +19,11 @@ from holdfast.checks.calls.call_counts import count_calls, was_called
 from holdfast.checks.calls.order import describe_blocked_requests, describe_sequential_calls
 from holdfast.checks.calls.proxy import find_proxy
 from holdfast.checks.calls.traces import TraceSpan, is_complete_trace, read_spans
-from holdfast.clients.http import trace_id, traceparent
 from holdfast.faults.base import FaultRunner
 from holdfast.faults.guards import Guards
 from holdfast.faults.intents import InContainer, read_all
 from holdfast.faults.proof import FaultFailed
+from holdfast.observer.clients.http import trace_id, traceparent
 from holdfast.scenario import incident
 from holdfast.verdicts.attempts import Attempt
 from support.tests.explained import raises_explained

@@ -11,9 +11,9 @@ from holdfast.base.errors import Broken, Skipped, Unknown
 from holdfast.checks import maintenance, silence
 from holdfast.checks.silence import UnreachableDependency
 from holdfast.checks.web.visitors import PageTraffic
-from holdfast.failover import isolated_member
 from holdfast.kube import ApiError
 from holdfast.scenario.traffic import DIRECT, MINORITY
+from holdfast.stores.common import isolated_member
 from holdfast_examples.jewelry_shop.binding.customers import SALES
 from support.tests.controls.customers import IN_EFFECT, attempts, failover, finished, specified
 from support.tests.controls.table_disturbances import BESIDE, cut_off, drain, waited

@@ -15,11 +15,11 @@ from holdfast.checks.calls.proxy import CallProxy
 from holdfast.checks.diagnosis import describe_faults_of_other_runs
 from holdfast.checks.served import statistics_of
 from holdfast.checks.web.soak_test import MEMORY, SoakMetrics, has_no_leak
-from holdfast.clients.sql import SqlClient
 from holdfast.faults.base import Injection
 from holdfast.faults.intents import Intent
 from holdfast.faults.processes import ContainerRef
 from holdfast.faults.releases import RolloutFault
+from holdfast.observer.clients.sql import SqlClient
 from holdfast.stores.postgres import tables
 from holdfast_examples.common.binding import overrides
 from support.tests.controls.control import fake

@@ -15,9 +15,9 @@ from holdfast.base.errors import Unknown
 from holdfast.base.matchers.base import mismatch
 from holdfast.checks.quota import usage
 from holdfast.checks.web import logs, metrics, secrets_in_logs
-from holdfast.clients.http import HttpResponse
 from holdfast.kube import ApiError
 from holdfast.kube.quantities import amount
+from holdfast.observer.clients.http import HttpResponse
 from holdfast_examples.common.binding import counter_checks, log_checks
 from holdfast_examples.jewelry_shop.binding import counters, health_pages, logged_requests
 from support.tests.controls.control import fake

@@ -12,7 +12,9 @@ import pytest
 from holdfast.base.errors import Skipped, Unknown
 from holdfast.base.matchers.base import mismatch
 from holdfast.checks import network_policies
-from holdfast.clients.reachability import (
+from holdfast.kube import Cluster
+from holdfast.kube.execution import ExecResult
+from holdfast.observer.clients.reachability import (
     ConnectionOutcome,
     ConnectionResult,
     ConnectionTarget,
@@ -20,8 +22,6 @@ from holdfast.clients.reachability import (
     try_targets,
     try_tcp_connects,
 )
-from holdfast.kube import Cluster
-from holdfast.kube.execution import ExecResult
 from support.tests.checks.test_views import POD
 from support.tests.controls.control import fake
 from support.tests.explained import raises_explained

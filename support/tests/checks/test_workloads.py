@@ -11,7 +11,7 @@ from holdfast.base.errors import Broken, Unknown
 from holdfast.base.matchers.base import mismatch
 from holdfast.checks.budgets import budgets_selecting
 from holdfast.checks.workloads import hung_pod, replacement, rollout
-from holdfast.clients.http import HttpResponse
+from holdfast.observer.clients.http import HttpResponse
 from holdfast.scenario.platform.workloads import Pod
 from holdfast.verdicts.verdict import ServiceStatistics
 from holdfast_examples.jewelry_shop.binding.sales import exports

@@ -11,9 +11,9 @@ from typing import Any
 import grpc
 import pytest
 
-from holdfast.clients.answers import cause_of
-from holdfast.clients.http import HttpRequest
 from holdfast.observer.agent.queries import run_query
+from holdfast.observer.clients.answers import cause_of
+from holdfast.observer.clients.http import HttpRequest
 from holdfast.observer.observer import Observer
 from holdfast.scenario.platform import grpc_health
 from holdfast_examples.svetu.binding import api

@@ -11,8 +11,8 @@ from types import SimpleNamespace
 
 import pytest
 
-from holdfast.clients.reachability import ConnectionOutcome, ConnectionTarget, try_targets
 from holdfast.kube.execution import ExecResult
+from holdfast.observer.clients.reachability import ConnectionOutcome, ConnectionTarget, try_targets
 
 pytestmark = pytest.mark.servers
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import Any
 
-from holdfast.runner import vocabulary
+from holdfast.language import vocabulary
 from support.tests.controls.table_actions import PROFILE
 from support.tests.controls.world import ControlWorld
 

@@ -6,7 +6,7 @@ import json
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
-from holdfast.clients.http import HttpResponse
+from holdfast.observer.clients.http import HttpResponse
 from holdfast_examples.common.binding.rejections import InvalidRequests
 from holdfast_examples.jewelry_shop.binding.sales.refused_sales import try_invalid_sales
 from holdfast_examples.jewelry_shop.binding.sign_in.authentication import sign_in_with

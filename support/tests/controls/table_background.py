@@ -12,8 +12,8 @@ from typing import Any
 from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.checks.workloads.liveness import HungProcess
 from holdfast.checks.workloads.replacement import Deletion
-from holdfast.clients.http import HttpResponse
 from holdfast.faults.processes import ContainerState
+from holdfast.observer.clients.http import HttpResponse
 from holdfast.stores.redis.failover import MasterFailover
 from holdfast_examples.jewelry_shop.binding.background.gold_price import PriceWatchStart
 from holdfast_examples.jewelry_shop.binding.background.queued_work import TimeBeforeFault

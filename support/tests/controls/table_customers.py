@@ -9,7 +9,7 @@ from typing import Any
 from holdfast.checks.web.certificates import Certificates, Handshake
 from holdfast.checks.web.ingress_nodes import PageResponses
 from holdfast.checks.workloads.replacement import SampleStart
-from holdfast.clients.http import HttpResponse
+from holdfast.observer.clients.http import HttpResponse
 from holdfast.profiles.website import Web
 from holdfast.scenario.judging.judgement import ExplainedVerdict
 from holdfast.verdicts.history import ReadBack
@@ -43,8 +43,8 @@ def looks(away: float = 0.0) -> Any:
 
 _ALL, _ONE_LACKS = ReadBack([LEDGER, LEDGER, LEDGER]), ReadBack([LEDGER, LEDGER, LOST])
 _READ: dict[str, Any] = {
-    "failover/ledger.read_everywhere": _ALL,
-    "failover/ledger.compare_with_listed_rows": ReadBack([LEDGER]),
+    "stores/common/ledger.read_everywhere": _ALL,
+    "stores/common/ledger.compare_with_listed_rows": ReadBack([LEDGER]),
     "installation.find_corruption": (),
     "customers._list_sales_from_api": [],
 }
@@ -83,7 +83,7 @@ CONTROLS: dict[str, Control] = {
     "interruption": interrupted(),
     "interruption of the cache": interrupted(),
     "interruption of the database": interrupted(),
-    "writes in every database": sales("failover/ledger.read_everywhere", _ALL, _ONE_LACKS),
+    "writes in every database": sales("stores/common/ledger.read_everywhere", _ALL, _ONE_LACKS),
     "customers turned away": thing(SERVED, replace(SERVED, failed=1, errors=["1 x no answer"])),
     "help of another instance": thing(SERVED, replace(SERVED, masked_problems=["django-9 was in service too early"])),
     "customers during a failure": Control(
@@ -93,8 +93,10 @@ CONTROLS: dict[str, Control] = {
     "share of customers turned away": thing(replace(SERVED, failed=30), replace(SERVED, failed=31)),
     "speed of the answers": thing(SERVED, replace(SERVED, p95=2.5)),
     "longest time without an answer": thing(SERVED, replace(SERVED, gap=1.2)),
-    "sales in every database": sales("failover/ledger.read_everywhere", _ALL, _ONE_LACKS),
-    "shop's own list of sales": sales("failover/ledger.compare_with_listed_rows", ReadBack([LEDGER]), ReadBack([LOST])),
-    "sales after the loss of power": sales("failover/ledger.read_everywhere", _ALL, _ONE_LACKS, failover([])),
+    "sales in every database": sales("stores/common/ledger.read_everywhere", _ALL, _ONE_LACKS),
+    "shop's own list of sales": sales(
+        "stores/common/ledger.compare_with_listed_rows", ReadBack([LEDGER]), ReadBack([LOST])
+    ),
+    "sales after the loss of power": sales("stores/common/ledger.read_everywhere", _ALL, _ONE_LACKS, failover([])),
     "state of the stored data": sales("installation.find_corruption", (), ["an index is not sound"]),
 }

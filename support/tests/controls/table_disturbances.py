@@ -11,13 +11,13 @@ from holdfast.checks.maintenance import Drain
 from holdfast.checks.rolling_drain import DrainResult, RollingDrain
 from holdfast.checks.web.dependency.rest_of_website import RestOfWebsite
 from holdfast.checks.workloads.fault_window import FaultWindow
-from holdfast.failover.isolated_member import MemberWriter
 from holdfast.faults.drain import NodeDrained
 from holdfast.faults.node_agent.fault import JobSettings
 from holdfast.kube import ApiError
 from holdfast.profiles.observer import ObserverSection
 from holdfast.scenario.incident import Incident
 from holdfast.scenario.traffic import DIRECT, MINORITY
+from holdfast.stores.common.isolated_member import MemberWriter
 from holdfast.stores.postgres.failover import PostgresFailover
 from holdfast.verdicts.attempts import Attempt
 from holdfast_examples.jewelry_shop.binding.customers import SALES

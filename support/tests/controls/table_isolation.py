@@ -7,7 +7,7 @@ from dataclasses import replace
 from types import SimpleNamespace
 from typing import Any
 
-from holdfast.clients.http import HttpResponse
+from holdfast.observer.clients.http import HttpResponse
 from holdfast_examples.jewelry_shop.binding.store import TenantShop
 from holdfast_examples.jewelry_shop.binding.tenants.leaks import AllTenantResponses
 from holdfast_examples.jewelry_shop.tests.test_shop_admission import OTHER, OWN, SALE, SUSPENDED, tenant_responses_with

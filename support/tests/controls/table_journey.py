@@ -6,7 +6,7 @@ from dataclasses import replace
 from typing import Any
 
 from holdfast.checks.web.request_logs import CustomerRequests
-from holdfast.clients.http import HttpResponse
+from holdfast.observer.clients.http import HttpResponse
 from holdfast.scenario.inspections.comparison import Comparison
 from holdfast_examples.common.binding.sales import RemainingStock
 from holdfast_examples.jewelry_shop.binding.sales.concurrent_sales import ConcurrentTillSales

@@ -12,10 +12,10 @@ from holdfast.checks.autoscaler.autoscaler import HpaRules
 from holdfast.checks.network_policies import ConnectionAttempts
 from holdfast.checks.web.request_logs import CustomerRequests
 from holdfast.checks.workloads.readiness import InternalAddresses
-from holdfast.failover.external.store import Identity, OutsideStore
-from holdfast.failover.health_checks import InspectedPrimary
 from holdfast.findings import rules
 from holdfast.findings.finding import as_findings
+from holdfast.stores.common.external.store import Identity, OutsideStore
+from holdfast.stores.common.health_checks import InspectedPrimary
 from holdfast.stores.postgres.backup import LatestBackup
 from holdfast.stores.postgres.kind import PostgresStore
 from holdfast.stores.postgres.slots import WalRetention

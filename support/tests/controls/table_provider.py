@@ -6,10 +6,10 @@ from collections.abc import Iterable
 from dataclasses import replace
 from typing import Any
 
-from holdfast.failover.base_store import ReadPlace
-from holdfast.failover.external.provider import ProviderFailover
-from holdfast.failover.external.store import Identity
 from holdfast.scenario.traffic import DIRECT, Writers
+from holdfast.stores.common.base_store import ReadPlace
+from holdfast.stores.common.external.provider import ProviderFailover
+from holdfast.stores.common.external.store import Identity
 from holdfast.verdicts.ledger import StoredRow
 from support.tests.controls.control import Control, fake, looked_at, thing
 from support.tests.controls.customers import FAULT, NO_WORLD, attempts, ended, finished, happened

@@ -6,12 +6,12 @@ from collections.abc import Sequence
 from dataclasses import replace
 from typing import Any
 
-from holdfast.failover.health_checks import InspectedMembers
 from holdfast.findings import rules
 from holdfast.findings.finding import as_findings
 from holdfast.observer.agent.ledger_ids import make_ledger_id
 from holdfast.observer.agent.result import Consumed
 from holdfast.scenario.traffic import DIRECT
+from holdfast.stores.common.health_checks import InspectedMembers
 from holdfast.stores.postgres.failover import PostgresFailover
 from holdfast.verdicts.attempts import Attempt
 from holdfast.verdicts.history import History, ObservedAttempts, ReadBack, Reading

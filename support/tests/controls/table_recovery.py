@@ -10,11 +10,11 @@ from holdfast.base import waiting
 from holdfast.checks.cold_start import ColdStart
 from holdfast.checks.nodes import LostNode, TargetNode
 from holdfast.checks.workloads.replacement import Deletion
-from holdfast.clients.http import HttpResponse
-from holdfast.failover.failover import SecondFailure
+from holdfast.observer.clients.http import HttpResponse
 from holdfast.scenario.cleanup.recovery import Restarts, SystemHealth
 from holdfast.scenario.injection.injector import Injector
 from holdfast.scenario.traffic import DIRECT, THROUGH
+from holdfast.stores.common.failover import SecondFailure
 from holdfast.stores.redis.durability import CacheValue
 from holdfast.verdicts.attempts import Attempt
 from holdfast.verdicts.downtime import Moment

@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 from typing import Any
 
-from holdfast.clients.http import HttpResponse
+from holdfast.observer.clients.http import HttpResponse
 from holdfast.scenario.inspections.comparison import Comparison
 from holdfast.scenario.inspections.refusals import RejectionReason
 from holdfast_examples.common.binding.rejections import InvalidRequest, InvalidRequests

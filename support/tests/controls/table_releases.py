@@ -10,7 +10,7 @@ from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.checks.workloads.hung_pod import HungPod
 from holdfast.checks.workloads.replacement import EvictionResults
 from holdfast.checks.workloads.rollout import Release, Rollout
-from holdfast.clients.http import HttpResponse
+from holdfast.observer.clients.http import HttpResponse
 from holdfast.scenario.platform.workloads import Pod
 from holdfast_examples.jewelry_shop.binding.customers import ITEM_READS
 from holdfast_examples.jewelry_shop.binding.sales.exports import LongRequests

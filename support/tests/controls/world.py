@@ -15,13 +15,13 @@ from holdfast.base import waiting
 from holdfast.base.limits import Limits
 from holdfast.base.paths import shipped_dir
 from holdfast.base.waiting import Deadline
-from holdfast.failover.health_checks import InspectedMembers, InspectedPrimary
 from holdfast.kube import ApiError
 from holdfast.scenario.cleanup.recovery_tracker import RecoveryTracker
 from holdfast.scenario.incident import Incident
 from holdfast.scenario.injection.injector import Injector
 from holdfast.scenario.traffic import Traffic
 from holdfast.scenario.traffic.spec import TrafficSpec
+from holdfast.stores.common.health_checks import InspectedMembers, InspectedPrimary
 from holdfast.stores.postgres.failover import PostgresFailover
 from holdfast.stores.postgres.kind import PostgresStore
 from holdfast.stores.redis.kind import RedisStore

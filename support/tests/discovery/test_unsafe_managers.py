@@ -11,8 +11,8 @@ from holdfast.base.errors import Refusal
 from holdfast.clusters.existing import ExistingProvider
 from holdfast.commands.profile_check.check import check
 from holdfast.commands.profile_check.fault_plan.listing import add_fault_list
-from holdfast.failover.base_store import BaseStore, find_any_store
-from holdfast.failover.health_checks import reject_data_loss_risk, require_safe_settings
+from holdfast.stores.common.base_store import BaseStore, find_any_store
+from holdfast.stores.common.health_checks import reject_data_loss_risk, require_safe_settings
 from support.tests.discovery.parts import container, service, workload
 from support.tests.discovery.test_host_lists import auto_failover
 from support.tests.discovery.test_outage_recovery import Deployed
@@ -78,7 +78,7 @@ def test_another_operator_needs_no_opt_in(tmp_path: Path) -> None:
 
 def test_the_smoke_test_mentions_the_manager_but_does_not_fail(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     notes: list[str] = []
-    monkeypatch.setattr("holdfast.failover.health_checks.attach_caveat", notes.append)
+    monkeypatch.setattr("holdfast.stores.common.health_checks.attach_caveat", notes.append)
     store = deployed(auto_failover(), tmp_path, {})
     require_safe_settings(store.world, find_any_store(store.system, "database"))
     assert any("[second-primary]" in note for note in notes)

@@ -7,7 +7,7 @@ from collections.abc import Callable, Collection, Mapping, Sequence
 from typing import Any
 from urllib.parse import urlsplit
 
-from holdfast.clients.http import HttpRequest
+from holdfast.observer.clients.http import HttpRequest
 from holdfast.observer.observer import HttpAnswer
 
 PAGE = "<h1>Notes</h1>"

@@ -14,14 +14,14 @@ import pytest
 from holdfast.base.errors import Broken, ExitCode, Refusal
 from holdfast.base.limits import Limits
 from holdfast.base.waiting import Deadline, eventually
-from holdfast.failover import health_checks
-from holdfast.failover.failover import prepare_failover
 from holdfast.faults import history
 from holdfast.faults.base import FaultRunner
 from holdfast.faults.guards import Guards
 from holdfast.scenario.injection import injector as fault_injection
 from holdfast.scenario.platform.workloads import WorkloadReader
 from holdfast.scenario.world import Things, World
+from holdfast.stores.common import health_checks
+from holdfast.stores.common.failover import prepare_failover
 from holdfast.stores.redis.kind import RedisStore
 from support.tests.controls.control import fake
 from support.tests.explained import raises_explained
@@ -239,6 +239,6 @@ def test_polls_do_not_synchronise_with_a_flapping_label(monkeypatch: pytest.Monk
 
 def test_no_database_is_failed_over_while_its_label_flaps(monkeypatch: pytest.MonkeyPatch) -> None:
     world = flapping(monkeypatch)
-    monkeypatch.setattr("holdfast.failover.failover.Store", type(world.installation.database))
+    monkeypatch.setattr("holdfast.stores.common.failover.Store", type(world.installation.database))
     with raises_explained(Broken, headline="agree on a single primary"):
         prepare_failover(world, "database")

@@ -16,7 +16,6 @@ from holdfast.checks import rolling_drain
 from holdfast.commands.profile_check.fault_plan.mechanisms import Mechanisms
 from holdfast.discovery.namespace import read_namespace
 from holdfast.discovery.profile_findings import findings_by_entry
-from holdfast.failover.base_store import begin_writing
 from holdfast.faults import means
 from holdfast.faults.base import blast_radius_of
 from holdfast.faults.drain import NodeDrained
@@ -39,6 +38,7 @@ from holdfast.scenario.injection.hits import Hit, Whom
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import PodLoss, Workload, simultaneous_loss
 from holdfast.scenario.world import World
+from holdfast.stores.common.base_store import begin_writing
 from holdfast.stores.redis.memory import read_memory
 from support.tests.fakes.faults_fakes import FakeCluster, Sweep, ready_pod, shop
 from support.tests.fakes.nodes_fake import Nodes

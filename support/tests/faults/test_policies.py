@@ -9,13 +9,13 @@ from unittest.mock import MagicMock
 import pytest
 
 from holdfast.base.errors import Refusal
-from holdfast.clients.reachability import ConnectionTarget
 from holdfast.faults.base import FaultRunner
 from holdfast.faults.intents import ByPatch
 from holdfast.faults.policies import ConnectionKill, PolicyPartition, rule_excluding_pods
 from holdfast.faults.processes import ContainerRef
 from holdfast.kube.execution import ExecResult
 from holdfast.kube.selectors import selects
+from holdfast.observer.clients.reachability import ConnectionTarget
 from support.tests.fakes.faults_fakes import FakeCluster
 
 WEB = {"app": "shop", "part": "web"}

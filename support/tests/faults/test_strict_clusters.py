@@ -8,7 +8,6 @@ from types import SimpleNamespace
 import pytest
 
 from holdfast.base.errors import Skipped
-from holdfast.clients.reachability import ConnectionOutcome, ConnectionTarget, try_targets, try_tcp_connects
 from holdfast.faults import janitor
 from holdfast.faults.base import DeniedMidway, FaultRunner
 from holdfast.faults.changes import SpecChange
@@ -22,6 +21,7 @@ from holdfast.faults.spec import DryRunTarget
 from holdfast.kube import ApiError, Cluster
 from holdfast.kube.admission import NotAdmitted, denial_message
 from holdfast.observer import agents
+from holdfast.observer.clients.reachability import ConnectionOutcome, ConnectionTarget, try_targets, try_tcp_connects
 from holdfast.observer.placement import CONTROL_PLANE, Placement
 from holdfast.profiles.observer import ObserverSection
 from holdfast.runner.dry_runs import DryRuns

@@ -15,7 +15,7 @@ from pydantic import ValidationError
 
 from holdfast.base.errors import Unknown
 from holdfast.checks import served
-from holdfast.checks.watch.endurance import keep_measuring
+from holdfast.checks.endurance.measuring import keep_measuring
 from holdfast.checks.web import outside
 from holdfast.checks.web.skipped_balancer import skipped_balancer
 from holdfast.kube import ApiError, Forbidden

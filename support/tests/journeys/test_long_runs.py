@@ -15,9 +15,9 @@ import pytest
 
 from holdfast.base.errors import Unknown
 from holdfast.checks import served
-from holdfast.checks.watch import endurance, handover, ingress_route
-from holdfast.checks.watch.endurance import keep_measuring
-from holdfast.failover import ledger
+from holdfast.checks.endurance import handover, ingress_route
+from holdfast.checks.endurance import measuring as endurance
+from holdfast.checks.endurance.measuring import keep_measuring
 from holdfast.kube import ApiError
 from holdfast.observer.agent import runs, write_budget
 from holdfast.observer.plan import HttpProbe, ProbePlan
@@ -25,6 +25,7 @@ from holdfast.observer.relay import leg, relay
 from holdfast.observer.relay.plans import rerouted
 from holdfast.scenario.judging.outages import longest_gaps
 from holdfast.scenario.judging.timeline import build_timeline
+from holdfast.stores.common import ledger
 from holdfast.stores.redis.keys import lifetime_settings
 from support.tests.controls.control import fake
 from support.tests.fakes.kubelet_fake import real_agent

@@ -159,7 +159,7 @@ def test_evict_uses_the_eviction_api() -> None:
 _JUDGING = [
     "holdfast/scenario",
     "holdfast/stores",
-    "holdfast/failover",
+    "holdfast/stores/common",
     "holdfast/journeys",
     "holdfast/verdicts",
     "holdfast/checks",

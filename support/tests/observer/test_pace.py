@@ -16,11 +16,11 @@ from holdfast.checks import sample
 from holdfast.checks import served as judged
 from holdfast.checks.web import rate_limits
 from holdfast.checks.workloads import fault_window, rollout
-from holdfast.clients.http import HttpRequest
 from holdfast.facts.folders import RUN_DIR_VARIABLE
 from holdfast.observer.agent import runs
 from holdfast.observer.agent.names import DnsCache
 from holdfast.observer.agent.pace import RateController
+from holdfast.observer.clients.http import HttpRequest
 from holdfast.observer.observer import Observer
 from holdfast.scenario import traffic
 from holdfast.scenario.traffic import traffic_guard

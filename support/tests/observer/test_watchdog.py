@@ -12,13 +12,13 @@ from unittest.mock import MagicMock
 import pytest
 
 from holdfast.base.errors import Unknown
-from holdfast.failover import ledger
 from holdfast.observer import heartbeat
 from holdfast.observer.agent import probes, runs, watchdog
 from holdfast.observer.agent.server import AgentServer
 from holdfast.observer.observer import Observer
 from holdfast.observer.plan import HttpProbe, ProbePlan, StoreProbe
 from holdfast.plugin.probe import LedgerProbe, Result
+from holdfast.stores.common import ledger
 from holdfast.verdicts.attempts import Journal
 from support.tests.fakes.certificates import issue, running_http_server
 from support.tests.fakes.kubelet_fake import forwarding_api_server, real_agent

@@ -21,16 +21,16 @@ Files = Mapping[str, str]  # path below support/, or below the checkout for step
 _LAYERS = (
     "base",
     "kube migrations programs verdicts",
-    "clients findings profiles",
+    "findings profiles",
     "observer",
     "clusters facts",
     "faults",
     "scenario",
     "discovery",
-    "failover",
     "stores journeys",
     "checks",
-    "plugin report",
+    "plugin report watch",
+    "language",
     "runner",
     "__init__ commands",
     "cli",
@@ -69,7 +69,7 @@ _RELEASE_MENTION = re.compile(
     re.IGNORECASE,
 )
 # The words that people use for any website, such as "the shop".
-_WORDINGS = tuple(f"holdfast/runner/wording/{table}.yaml" for table in ("synonyms", "offers"))
+_WORDINGS = tuple(f"holdfast/language/wording/{table}.yaml" for table in ("synonyms", "offers"))
 _FOR_MANAGERS = "holdfast/plugin/postgres.py"
 # File -> why its code may name a store or manager outside that one's folder.
 _MAY_NAME_STORES = {
@@ -77,7 +77,6 @@ _MAY_NAME_STORES = {
     "holdfast/stores/postgres/failures.py": "has the words of a feature: Patroni on the primary database",
     "holdfast/findings/rules.py": "a general rule has the values that fix it in the charts of stores",
     "holdfast/stores/postgres/hints.py": "recognises the images and variables of managers as PostgreSQL's",
-    "holdfast/stores/postgres/failures.py": "has the words of the features, which name Patroni",
     "holdfast/observer/observer.py": "sends RESP queries to the agent",
     "holdfast/observer/agent/queries.py": "has the short names of their queries",
     "holdfast/observer/bundle.py": "`Observer.ask_redis` works for any profile, so its client is always sent",
@@ -277,7 +276,7 @@ def beyond_the_seam(files: Files) -> Iterator[str]:
 
 def _is_on_the_seam(path: Name, imported: Name) -> bool:
     """Such a store is a plugin that is shipped: nothing in the library imports it."""
-    in_a_store = path.is_relative_to("holdfast/stores") and len(path.parts) > 3
+    in_a_store = path.is_relative_to("holdfast/stores") and len(path.parts) > 3 and path.parts[2] != "common"
     return in_a_store and imported.is_relative_to(_SEAM)
 
 
@@ -330,7 +329,11 @@ _BREACHES: list[tuple[Rule, str, str]] = [
     (upward_imports, "holdfast/checks/new.py", "from holdfast import then"),
     (upward_imports, "holdfast/runner/new.py", "import holdfast_examples"),
     (upward_imports, "holdfast/runner/new.py", "from holdfast_lab import delivery"),
-    (upward_imports, "holdfast/scenario/new.py", "if TYPE_CHECKING:\n    from holdfast.failover.store import Store"),
+    (
+        upward_imports,
+        "holdfast/scenario/new.py",
+        "if TYPE_CHECKING:\n    from holdfast.stores.common.store import Store",
+    ),
     (library_in_the_agent, "holdfast/observer/agent/new.py", "from holdfast.base import errors"),
     (impure_verdicts, "holdfast/verdicts/new.py", "import time"),
     (cycles, "holdfast/stores/redis/new.py", "if TYPE_CHECKING:\n    from . import kind"),
@@ -353,7 +356,7 @@ _BREACHES: list[tuple[Rule, str, str]] = [
     (beyond_the_seam, "holdfast/stores/toy/kind.py", "from .queries import connect"),
     (beyond_the_seam, "holdfast/stores/toy/probe.py", "from holdfast.plugin.store import Unknown"),
     (beyond_the_seam, "holdfast/stores/toy/queries.py", "from . import section"),
-    (upward_imports, "holdfast/failover/new.py", "from holdfast.plugin.store import Unknown"),
+    (upward_imports, "holdfast/stores/common/new.py", "from holdfast.plugin.store import Unknown"),
     (migrations_outside_loaders, "holdfast/runner/new.py", "from holdfast.migrations import titles"),
     (migrations_outside_loaders, "steps/new_steps.py", "from holdfast import migrations"),
     (mentions_of_releases, "holdfast/report/new.py", "# as an earlier\n# release stored it"),

@@ -56,8 +56,8 @@ def test_the_plugins_and_the_pages_import_only_public_names() -> None:
 
 
 def test_a_private_import_is_noticed() -> None:
-    source = "import holdfast.kube\nfrom holdfast import then, web\nfrom holdfast.failover.store import Store"
-    assert private_imports(source) == ["holdfast.kube", "holdfast.web", "holdfast.failover.store.Store"]
+    source = "import holdfast.kube\nfrom holdfast import then, web\nfrom holdfast.stores.common.store import Store"
+    assert private_imports(source) == ["holdfast.kube", "holdfast.web", "holdfast.stores.common.store.Store"]
 
 
 @pytest.mark.process

@@ -33,7 +33,7 @@ def test_the_first_scenario_also_fits_the_default_example(tmp_path):
 
 def test_the_failure_shown_is_worded_as_in_a_run():
     headline = re.search(r"^(.+): down for ", README.read_text(), re.MULTILINE)
-    source = (ROOT / "support/holdfast/failover/failover.py").read_text()
+    source = (ROOT / "support/holdfast/stores/common/failover.py").read_text()
     assert headline[1].replace("database", "{noun}").replace("new data", "{writes}") in source
 
 

@@ -54,7 +54,7 @@ def rules_by_technology() -> dict[str, list[Definition]]:
         parts = file.relative_to(package_dir()).with_suffix("").parts
         for name in re.findall(r"(?m)^(\w+)(?:: Rule)? = Rule\(", file.read_text(encoding="utf-8")):
             module = import_module(".".join(["holdfast", *parts]))
-            title = KINDS[parts[1]].title if parts[0] == "stores" else _GENERAL
+            title = KINDS[parts[1]].title if parts[0] == "stores" and parts[1] != "common" else _GENERAL
             sections.setdefault(title, []).append(Definition(getattr(module, name), file))
     return sections
 

@@ -10,12 +10,12 @@ from typing import Any
 from behave.matchers import ParseMatcher
 
 from holdfast.commands.step_overview import TOPICS, topic_of
+from holdfast.language import vocabulary
+from holdfast.language.grammar import current_pattern_of
+from holdfast.language.own_steps import registry
+from holdfast.language.wording.reading import PARAMETER
 from holdfast.profiles import load_profile
-from holdfast.runner import vocabulary
-from holdfast.runner.grammar import current_pattern_of
-from holdfast.runner.own_steps import registry
 from holdfast.runner.step_examples import ExampleStep, example_steps, with_sample_values
-from holdfast.runner.wording.reading import PARAMETER
 from support.tests.reference import markdown
 
 PROFILE = str(Path(__file__).with_name("steps_profile.yaml"))

@@ -9,9 +9,9 @@ import pytest
 from holdfast.base.errors import ExitCode
 from holdfast.base.feature_files import read
 from holdfast.commands.upgrade import upgrade
+from holdfast.language import vocabulary
+from holdfast.language.own_steps import readings_of, registry
 from holdfast.migrations import steps as former
-from holdfast.runner import vocabulary
-from holdfast.runner.own_steps import readings_of, registry
 from holdfast.runner.suggestions import Suggester
 from support.tests.releases.frozen import unpack
 from support.tests.runner.test_wording import step, steps_for

@@ -15,7 +15,7 @@ import pytest
 from holdfast.base.errors import Unknown
 from holdfast.base.feature_files import read
 from holdfast.commands.upgrade import upgrade
-from holdfast.runner import vocabulary
+from holdfast.language import vocabulary
 from holdfast_examples.common.binding.mistake_tables import read_mistakes
 from support.tests.releases.frozen import CHECKOUT, unpack
 

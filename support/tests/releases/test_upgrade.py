@@ -13,10 +13,10 @@ from holdfast import cli
 from holdfast.base.errors import ExitCode
 from holdfast.base.feature_files import read
 from holdfast.commands.upgrade import upgrade
+from holdfast.language import vocabulary
+from holdfast.language.own_steps import readings_of
 from holdfast.migrations import steps as former_steps
 from holdfast.profiles import load_profile
-from holdfast.runner import vocabulary
-from holdfast.runner.own_steps import readings_of
 from holdfast.runner.tags import require_known_tags
 from support.tests.releases.frozen import CHECKOUT, known
 from support.tests.runner.test_wording import PROFILE, step

@@ -19,7 +19,6 @@ from holdfast.base.limits import Limits
 from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.checks import served
 from holdfast.checks.web.visitors import PageTraffic
-from holdfast.failover.writers import EndpointWriters
 from holdfast.faults.base import Injection
 from holdfast.observer.clock import ClockReading
 from holdfast.observer.run import ProbeRun
@@ -27,6 +26,7 @@ from holdfast.scenario.incident import Incident
 from holdfast.scenario.injection.injector import Injector
 from holdfast.scenario.traffic import Traffic
 from holdfast.scenario.world import World
+from holdfast.stores.common.writers import EndpointWriters
 from holdfast.stores.redis.writer import CacheWriters
 from holdfast.verdicts.downtime import Moment
 from holdfast.verdicts.recovery_budget import NOT_DERIVED

@@ -7,11 +7,11 @@ from collections.abc import Iterator
 import pytest
 
 from holdfast.commands.profile_check.fault_plan.listing import scope_of
+from holdfast.language import vocabulary
+from holdfast.language.own_steps import readings_of, registry
+from holdfast.language.wording.reading import Reading, is_journey
 from holdfast.profiles.actions import Action
-from holdfast.runner import vocabulary
 from holdfast.runner.basic_steps import find_unopened_pages, why_cannot_run
-from holdfast.runner.own_steps import readings_of, registry
-from holdfast.runner.wording.reading import Reading, is_journey
 from support.tests.runner.test_hits import PROFILE
 from support.tests.runner.test_traffic_plan import CRASH, scenario_of
 

@@ -8,10 +8,10 @@ import pytest
 from behave.parser import parse_feature
 
 from holdfast.base.paths import shipped_dir
+from holdfast.language import vocabulary
+from holdfast.language.own_steps import readings_of, registry
 from holdfast.profiles import Profile
-from holdfast.runner import vocabulary
 from holdfast.runner.inapplicable_steps import find_inapplicable_steps
-from holdfast.runner.own_steps import readings_of, registry
 from support.tests.discovery.controllers import manifests
 from support.tests.discovery.test_shapes import POSTGRES, REDIS, WEB, ingress, served
 from support.tests.discovery.trial import DiscoveryRun

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from holdfast.base.paths import shipped_dir
+from holdfast.language import vocabulary
 from holdfast.plugin.system import System
-from holdfast.runner import vocabulary
 
 STEPS = shipped_dir().resolve() / "steps"
 

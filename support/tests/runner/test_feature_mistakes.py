@@ -16,11 +16,12 @@ from holdfast.base import feature_files
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.feature_files import UnreadableFeature, read
 from holdfast.base.paths import shipped_dir
+from holdfast.language import vocabulary
+from holdfast.language.spelling import normalize_undefined_steps
 from holdfast.profiles.overrides import ChangedLimit
 from holdfast.report.labels import history_id_of, separate_duplicates
-from holdfast.runner import agreed_limits, vocabulary
+from holdfast.runner import agreed_limits
 from holdfast.runner.reading import mistakes, selection
-from holdfast.runner.reading.spelling import normalize_undefined_steps
 from support.tests import forked
 from support.tests.fakes.small_api import small_api
 

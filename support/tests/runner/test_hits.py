@@ -17,7 +17,6 @@ from holdfast.base.paths import shipped_dir
 from holdfast.base.settings import settings_from
 from holdfast.clusters.existing import ExistingProvider
 from holdfast.commands.profile_check.fault_plan.listing import scope_of
-from holdfast.failover.store import Store
 from holdfast.faults import means
 from holdfast.faults.base import Fault
 from holdfast.faults.crashes import PodsKilled, ProcessesKilled
@@ -28,18 +27,20 @@ from holdfast.faults.pods import PodDeleted
 from holdfast.faults.processes import ContainerRef, ProcessesFrozen
 from holdfast.faults.releases import RolloutFault
 from holdfast.kube.workloads import ZONE
+from holdfast.language import step_faults, vocabulary
+from holdfast.language.grammar import is_disruptive, when
 from holdfast.profiles import Profile, load_profile
 from holdfast.profiles.overrides import Allow
 from holdfast.profiles.systems import SYSTEMS
-from holdfast.runner import hooks, step_faults, vocabulary
+from holdfast.runner import hooks
 from holdfast.runner.feature_targets import FeatureTarget, substitute_store
-from holdfast.runner.grammar import is_disruptive, when
 from holdfast.runner.inapplicable_steps import find_inapplicable_steps
 from holdfast.runner.installations import installation_for
 from holdfast.scenario.injection.hits import Hit, Hits, Whom
 from holdfast.scenario.injection.injector import Injector
 from holdfast.scenario.suite import Suite
 from holdfast.scenario.world import World
+from holdfast.stores.common.store import Store
 from holdfast.stores.postgres import failures as postgres
 from support.tests.discovery import arrangements as made
 from support.tests.discovery.arrangements import NS

@@ -14,8 +14,8 @@ from behave.step_registry import AmbiguousStep, StepRegistry, registry
 
 from holdfast.base.paths import shipped_dir
 from holdfast.commands.profile_check.fault_plan.listing import scope_of
-from holdfast.runner import vocabulary
-from holdfast.runner.own_steps import _OwnStepsFirst
+from holdfast.language import vocabulary
+from holdfast.language.own_steps import _OwnStepsFirst
 from support.tests.runner.test_hits import PROFILE
 
 SHIPPED = str(shipped_dir() / "features/database/failover.feature")
@@ -58,7 +58,7 @@ def test_a_teams_pattern_wins_over_every_shipped_step_in_the_teams_features() ->
 TEAM_STEPS = """
 from types import SimpleNamespace
 from holdfast import when
-from holdfast.runner import step_faults
+from holdfast.language import step_faults
 
 @when("one database crashes")
 def crashes(context): ...

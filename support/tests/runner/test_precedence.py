@@ -12,12 +12,12 @@ from behave.parser import parse_feature
 
 from holdfast.base.paths import shipped_dir
 from holdfast.commands.profile_check.fault_plan import listing
+from holdfast.language import vocabulary
+from holdfast.language.own_steps import registry
+from holdfast.language.traffic_plan import mistakes_in, plan_of
 from holdfast.profiles import Profile
 from holdfast.profiles.systems import SYSTEMS
-from holdfast.runner import vocabulary
 from holdfast.runner.inapplicable_steps import find_inapplicable_steps
-from holdfast.runner.own_steps import registry
-from holdfast.runner.traffic_plan import mistakes_in, plan_of
 from support.tests.runner.test_traffic_plan import BACK, BROWSING, scenario_of
 from support.tests.runner.test_wording import PROFILE, of_team, step, steps_for
 

@@ -17,12 +17,12 @@ from holdfast.clusters.existing import ExistingProvider
 from holdfast.commands.profile_check import connection_tests
 from holdfast.commands.profile_check.check import ProfileCheckResult
 from holdfast.commands.profile_check.connection_tests import add_connection_results, try_install_observer
-from holdfast.failover.store import Store
 from holdfast.findings import rules
 from holdfast.findings.finding import as_findings
 from holdfast.observer import install, rollout
 from holdfast.observer.observer import Observer
 from holdfast.profiles import Profile, load_profile
+from holdfast.stores.common.store import Store
 from support.tests.checks.web.test_any_website import SPACE, Home
 from support.tests.checks.web.test_pages import pages
 from support.tests.fakes.certificates import running_http_server

@@ -8,10 +8,10 @@ from typing import Any
 import pytest
 from behave.parser import parse_feature
 
+from holdfast.language.own_steps import registry
 from holdfast.profiles import Profile
 from holdfast.runner.feature_targets import targets_of_file
 from holdfast.runner.inapplicable_steps import find_inapplicable_steps
-from holdfast.runner.own_steps import registry
 from support.tests.runner.test_wording import PROFILE, steps_for
 
 SECTIONS: dict[str, Any] = {

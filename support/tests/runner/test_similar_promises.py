@@ -3,7 +3,7 @@
 import pytest
 
 from holdfast.commands.profile_check.fault_plan.listing import scope_of
-from holdfast.runner import vocabulary
+from holdfast.language import vocabulary
 from holdfast.runner.similar_promises import similar_promises
 from support.tests.fakes.api_fake import FakeApi
 from support.tests.runner.test_hits import PROFILE, world_of

@@ -8,8 +8,8 @@ from behave.runner import the_step_registry
 from hypothesis import given
 from hypothesis import strategies as st
 
-from holdfast.runner import vocabulary
-from holdfast.runner.step_matchers import FilteringParseMatcher, parse_matcher
+from holdfast.language import vocabulary
+from holdfast.language.step_matchers import FilteringParseMatcher, parse_matcher
 
 
 def step(*_, **__):

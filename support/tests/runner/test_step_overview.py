@@ -8,8 +8,9 @@ import pytest
 from holdfast.base.paths import shipped_dir
 from holdfast.commands.init import init
 from holdfast.commands.step_listing import TYPICAL_PROFILE, print_overview
-from holdfast.runner import step_examples, vocabulary
-from holdfast.runner.wording.table import read_table
+from holdfast.language import vocabulary
+from holdfast.language.wording.table import read_table
+from holdfast.runner import step_examples
 
 
 @pytest.fixture

@@ -19,7 +19,7 @@ import sys
 from pathlib import Path
 from behave.step_registry import registry
 from holdfast.base.feature_files import read
-from holdfast.runner import vocabulary
+from holdfast.language import vocabulary
 from holdfast.runner.inapplicable_steps import find_inapplicable_steps
 
 vocabulary.load(sys.argv[1:])
@@ -33,7 +33,7 @@ from pathlib import Path
 from behave.step_registry import registry
 from holdfast.base.feature_files import read
 from holdfast.profiles import load_profile, profile_names
-from holdfast.runner import vocabulary
+from holdfast.language import vocabulary
 from holdfast.runner.inapplicable_steps import find_inapplicable_steps
 from holdfast.runner.feature_targets import runs_for
 
@@ -64,7 +64,7 @@ cluster: {namespace: bakery}
 own: {ovens: 2}
 """
 BAKERY_STEPS = """
-from holdfast.runner.grammar import then
+from holdfast.language.grammar import then
 
 @then("the shelf has {loaf:Loaf}", formerly="there is {loaf:Loaf}")
 def shelf_has(context, loaf):
@@ -183,7 +183,7 @@ def test_two_systems_keep_their_meanings_of_one_word(bakery: Path) -> None:
     program = """
 from behave.matchers import ParseMatcher
 from holdfast.profiles.systems import systems_in
-from holdfast.runner import vocabulary
+from holdfast.language import vocabulary
 vocabulary.register()
 for name in ("bakery", "bud-stack"):
     vocabulary.prefer_systems(systems_in([name]))

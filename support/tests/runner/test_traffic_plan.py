@@ -15,11 +15,12 @@ from holdfast.checks import full_recovery, outcomes, shared_incidents
 from holdfast.checks.web.visitors import PageTraffic
 from holdfast.checks.workloads.replacement import SampleStart
 from holdfast.commands.profile_check.fault_plan.listing import scope_of
+from holdfast.language import vocabulary
+from holdfast.language.own_steps import registry
+from holdfast.language.traffic_plan import STEPS, mistakes_in, plan_of
 from holdfast.profiles import Profile
 from holdfast.profiles.website import Web
-from holdfast.runner import planned_steps, vocabulary
-from holdfast.runner.own_steps import registry
-from holdfast.runner.traffic_plan import STEPS, mistakes_in, plan_of
+from holdfast.runner import planned_steps
 from holdfast.scenario.incident import WorkloadIncident, incident_of
 from holdfast.scenario.traffic import Traffic, streams
 from support.tests.controls.customers import FAULT, SALES, attempts, ended, failover

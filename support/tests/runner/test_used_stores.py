@@ -9,10 +9,11 @@ from behave.step_registry import registry
 from holdfast.base.feature_files import features_of
 from holdfast.base.paths import shipped_dir
 from holdfast.commands.profile_check.fault_plan.listing import scope_of
-from holdfast.failover.base_store import find_any_store
+from holdfast.language import step_faults, vocabulary
 from holdfast.profiles import Profile
-from holdfast.runner import inapplicable_steps, step_faults, vocabulary
+from holdfast.runner import inapplicable_steps
 from holdfast.runner.feature_targets import expand_for_targets
+from holdfast.stores.common.base_store import find_any_store
 from support.tests.fakes.api_fake import FakeApi
 from support.tests.runner.test_hits import world_of
 

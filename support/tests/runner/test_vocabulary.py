@@ -11,9 +11,9 @@ import pytest
 
 from holdfast.base.feature_files import features_of
 from holdfast.base.paths import shipped_dir
-from holdfast.runner import vocabulary
-from holdfast.runner.own_steps import readings_of, registry
-from holdfast.runner.wording.reading import PARAMETER
+from holdfast.language import vocabulary
+from holdfast.language.own_steps import readings_of, registry
+from holdfast.language.wording.reading import PARAMETER
 
 FOLDERS = sorted({file.relative_to(shipped_dir()).parts[1] for file in shipped_dir().glob("features/*/**/*.feature")})
 

@@ -21,19 +21,19 @@ from behave.parser import parse_feature
 from holdfast.base.errors import ExitCode
 from holdfast.base.feature_files import features_of, read
 from holdfast.base.paths import shipped_dir
+from holdfast.language import vocabulary
+from holdfast.language.own_steps import meaning_of, readings_of, registry
+from holdfast.language.wording.notation import PHRASE_NAME
+from holdfast.language.wording.sentences import BUILT_IN_PHRASES
+from holdfast.language.wording.table import read_table
+from holdfast.language.wording.translator import Translator
 from holdfast.profiles import Profile
 from holdfast.profiles.overrides import ChangedLimit
-from holdfast.runner import vocabulary
 from holdfast.runner.agreed_limits import apply_limits
 from holdfast.runner.inapplicable_steps import find_inapplicable_steps
-from holdfast.runner.own_steps import meaning_of, readings_of, registry
 from holdfast.runner.reading.mistakes import steps_in_descriptions, steps_without_scenario
 from holdfast.runner.step_examples import example_steps
 from holdfast.runner.suggestions import Suggester
-from holdfast.runner.wording.notation import PHRASE_NAME
-from holdfast.runner.wording.sentences import BUILT_IN_PHRASES
-from holdfast.runner.wording.table import read_table
-from holdfast.runner.wording.translator import Translator
 from support.tests import forked
 
 LOAD_PROFILES = vocabulary.load_valid_profiles  # which `steps_for` replaces

@@ -16,13 +16,13 @@ from holdfast.base.limits import Limits
 from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.checks import full_recovery
 from holdfast.checks.full_recovery import assert_fully_recovered
-from holdfast.clients.sql import SqlError
-from holdfast.failover import failover, ledger, split_brain
-from holdfast.failover.failover import new_incident
 from holdfast.faults.pods import PodDeleted
+from holdfast.observer.clients.sql import SqlError
 from holdfast.scenario.injection import injector as fault_injection
 from holdfast.scenario.injection.injector import injector, recovery_tracker_of
 from holdfast.scenario.traffic import DIRECT, Writers
+from holdfast.stores.common import failover, ledger, split_brain
+from holdfast.stores.common.failover import new_incident
 from holdfast.stores.postgres import ledger as postgres_ledger
 from holdfast.stores.postgres.kind import PostgresStore
 from holdfast.verdicts.attempts import Attempt, Journal

@@ -10,13 +10,13 @@ import pytest
 import yaml
 
 from holdfast.base.errors import Refusal
-from holdfast.failover.health_checks import reject_data_loss_risk
 from holdfast.findings.finding import Rule, Stops
 from holdfast.findings.printing import finding_report_lines
 from holdfast.profiles import Profile, load_profile
 from holdfast.profiles.subject import narrow_profile
 from holdfast.scenario.guards.safety import require_free_space
 from holdfast.scenario.world import Things
+from holdfast.stores.common.health_checks import reject_data_loss_risk
 from support.tests.scenario.test_pod_data import EMPTY_DIR, SQLITE, install, refusal
 
 REASON = "The application refills it."
@@ -51,7 +51,7 @@ def refusals(profile: Profile, name: str) -> list[str]:
 
 @pytest.fixture(autouse=True)
 def no_earlier_fault(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("holdfast.failover.health_checks.not_injected_clause", lambda _: "no fault was injected")
+    monkeypatch.setattr("holdfast.stores.common.health_checks.not_injected_clause", lambda _: "no fault was injected")
 
 
 @pytest.mark.parametrize(("named", "other"), [("orders", "database"), ("database", "orders")])

@@ -5,10 +5,10 @@ from unittest.mock import MagicMock
 
 import pytest
 
-from holdfast.failover.failover import Failover
 from holdfast.scenario import durations, incident
 from holdfast.scenario.injection.injector import Injector
 from holdfast.scenario.world import World
+from holdfast.stores.common.failover import Failover
 from support.tests.controls.customers import INJECTION, POD, attempts, customers
 
 

@@ -12,18 +12,18 @@ import pytest
 from holdfast.base.errors import Refusal, Skipped
 from holdfast.checks import victims
 from holdfast.commands.profile_check.fault_plan.listing import scope_of
-from holdfast.failover import failures
-from holdfast.failover.failover import Failover
 from holdfast.faults.base import Fault, blast_radius_of
 from holdfast.faults.crashes import PodsKilled
 from holdfast.findings import rules
 from holdfast.findings.finding import Stops
-from holdfast.runner import step_faults, vocabulary
-from holdfast.runner.own_steps import registry
+from holdfast.language import step_faults, vocabulary
+from holdfast.language.own_steps import registry
 from holdfast.scenario.guards import safety
 from holdfast.scenario.incident import Incident
 from holdfast.scenario.platform.workloads import PodLoss, Workload, simultaneous_loss
 from holdfast.scenario.world import World
+from holdfast.stores.common import failures
+from holdfast.stores.common.failover import Failover
 from support.tests.discovery import arrangements as made
 from support.tests.discovery.test_check import databases
 from support.tests.runner.test_hits import PROFILE, world_of

@@ -12,11 +12,11 @@ from holdfast.base.errors import Unknown
 from holdfast.base.limits import Limits
 from holdfast.base.matchers.base import mismatch
 from holdfast.checks import served
-from holdfast.failover import ledger
-from holdfast.failover.failover import SecondFailure, judge_second_failure
 from holdfast.scenario.incident import Incident
 from holdfast.scenario.traffic import DIRECT, Traffic
 from holdfast.scenario.world import Things, World
+from holdfast.stores.common import ledger
+from holdfast.stores.common.failover import SecondFailure, judge_second_failure
 from holdfast.stores.postgres.failover import PostgresFailover
 from holdfast.stores.redis.failover import MasterFailover
 from holdfast.verdicts.downtime import Moment

@@ -8,12 +8,12 @@ import pytest
 from holdfast.base.errors import Broken
 from holdfast.facts import outages as published
 from holdfast.facts.outages import PublishedOutage, format_outage_duration
-from holdfast.failover.failover import require_write_downtime_within
 from holdfast.scenario.incident import Incident
 from holdfast.scenario.injection.injector import InjectedFault
 from holdfast.scenario.judging import judgement, lost_writes
 from holdfast.scenario.judging.outages import publish
 from holdfast.scenario.judging.timeline import build_timeline
+from holdfast.stores.common.failover import require_write_downtime_within
 from holdfast.verdicts.downtime import Moment
 from holdfast.verdicts.gaps import find_success_gaps, longest_success_gap
 from holdfast.verdicts.ledger import LedgerVerdict, format_write_id

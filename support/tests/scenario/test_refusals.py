@@ -10,7 +10,7 @@ import pytest
 from holdfast.base.errors import Broken, Unknown
 from holdfast.base.matchers.base import mismatch
 from holdfast.checks.web.request_logs import CustomerRequests
-from holdfast.clients.http import HttpResponse
+from holdfast.observer.clients.http import HttpResponse
 from holdfast.scenario.inspections.refusals import RejectionReason
 from holdfast_examples.common.binding.mistake_tables import read_mistakes
 from holdfast_examples.common.binding.rejections import (

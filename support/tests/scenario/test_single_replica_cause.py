@@ -6,8 +6,8 @@ from unittest.mock import MagicMock
 import pytest
 
 from holdfast.checks.served import RequestStatistics, has_no_gap_longer_than
-from holdfast.failover import failover
 from holdfast.scenario.incident import WorkloadIncident
+from holdfast.stores.common import failover
 
 
 @pytest.mark.parametrize(

@@ -9,13 +9,13 @@ from unittest.mock import MagicMock
 import pytest
 
 from holdfast.base.errors import Skipped, Unknown
-from holdfast.failover import failures
 from holdfast.faults.crashes import PodsKilled, ProcessesKilled
 from holdfast.faults.nodes import NodeFailure, NodeFault
 from holdfast.faults.pods import PodDeleted
-from holdfast.runner.vocabulary import phrases_by_type
+from holdfast.language.vocabulary import phrases_by_type
 from holdfast.scenario.injection.hits import Whom
 from holdfast.scenario.platform.workloads import Pod, PodLoss, Workload
+from holdfast.stores.common import failures
 
 POD = Pod("db-0", "uid", "10.0.0.1", "node-1", True, "", {}, 0, False, "")
 VICTIMS = {victim.name: victim for victim in failures.victims("database")}

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from holdfast.base.errors import Unknown
-from holdfast.runner.vocabulary import all_victims
+from holdfast.language.vocabulary import all_victims
 from support.tests.explained import raises_explained
 
 VICTIMS = sorted(all_victims(), key=lambda candidate: len(candidate.name), reverse=True)

@@ -9,8 +9,8 @@ import pytest
 
 from holdfast.base.cleaning import CleanUpFailed, CleanUps, raise_cleanup_errors
 from holdfast.base.errors import Broken, Unknown
-from holdfast.runner import vocabulary
-from holdfast.runner.vocabulary import Duration
+from holdfast.language import vocabulary
+from holdfast.language.vocabulary import Duration
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.world import Things, World
 from holdfast_examples.jewelry_shop.binding.shops import SlugGenerator

@@ -7,13 +7,13 @@ from unittest.mock import MagicMock
 import pytest
 
 from holdfast.base.errors import Unknown
-from holdfast.failover.base_store import start_consumer, start_member_writer
-from holdfast.failover.store import Store, switchover_fault
 from holdfast.findings import rules
 from holdfast.findings.finding import Stops
 from holdfast.scenario.platform import store_abilities
 from holdfast.scenario.platform.store_abilities import ReportsPartitionRisks, SwitchesOver
 from holdfast.scenario.traffic import Traffic
+from holdfast.stores.common.base_store import start_consumer, start_member_writer
+from holdfast.stores.common.store import Store, switchover_fault
 from support.tests.explained import raises_explained
 
 ABILITIES = [member for member in vars(store_abilities).values() if getattr(member, "_is_runtime_protocol", False)]

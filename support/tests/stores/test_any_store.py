@@ -20,14 +20,13 @@ from holdfast.base.matchers.base import mismatch
 from holdfast.base.paths import shipped_dir
 from holdfast.base.waiting import Deadline, eventually
 from holdfast.checks import volumes
-from holdfast.clients.sql import SqlError
-from holdfast.failover import failures, health_checks, split_brain
 from holdfast.faults.processes import ContainerRef, ProcessesFrozen
 from holdfast.faults.proof import FaultFailed
 from holdfast.faults.sizes import ScaledDown
 from holdfast.findings import rules
 from holdfast.findings.finding import as_findings
 from holdfast.kube.execution import ExecResult
+from holdfast.observer.clients.sql import SqlError
 from holdfast.observer.run import ObserverError
 from holdfast.profiles import load_profile
 from holdfast.profiles.subject import narrow_profile
@@ -37,6 +36,7 @@ from holdfast.scenario.platform.installation import ClientTimeouts, Installation
 from holdfast.scenario.platform.workloads import PodLoss
 from holdfast.scenario.traffic import Traffic
 from holdfast.scenario.world import World
+from holdfast.stores.common import failures, health_checks, split_brain
 from holdfast.stores.postgres import backup, replica_checks
 from holdfast.stores.postgres.kind import PostgresStore
 from holdfast.stores.postgres.settings import failover_settings

@@ -10,7 +10,7 @@ import pytest
 
 from holdfast.base.errors import Unknown
 from holdfast.base.matchers.base import mismatch
-from holdfast.clients.http import HttpResponse
+from holdfast.observer.clients.http import HttpResponse
 from holdfast.observer.observer import ObserverError
 from holdfast.scenario.platform.workloads import Pod
 from holdfast.stores.redis import durability, failover, roles

@@ -7,9 +7,9 @@ import pytest
 
 from holdfast.base.errors import Refusal
 from holdfast.base.waiting import Deadline
-from holdfast.failover.base_store import begin_writing
-from holdfast.failover.connections import FEW_CONNECTIONS, connection_findings, connections_for_further_writer
 from holdfast.observer.agent.connection_errors import exhausted_setting
+from holdfast.stores.common.base_store import begin_writing
+from holdfast.stores.common.connections import FEW_CONNECTIONS, connection_findings, connections_for_further_writer
 from support.tests.stores import mongodb_lab, mysql_lab, redis_lab
 from support.tests.stores.lab import ADDRESSES, InProcessObserver, wait_until
 

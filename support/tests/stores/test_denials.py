@@ -8,8 +8,8 @@ import pytest
 
 from holdfast.base.errors import AccessDenied
 from holdfast.base.explanation import REMEDY, SEEN
-from holdfast.failover.access import access_denied, collect_all_problems, merge_denials
-from holdfast.failover.external.store import Identity, NoAnswer, OutsideStore
+from holdfast.stores.common.access import access_denied, collect_all_problems, merge_denials
+from holdfast.stores.common.external.store import Identity, NoAnswer, OutsideStore
 
 DENIAL = access_denied("orders", "no such role", "Create the role.")
 PLAIN_DENIAL = AccessDenied("no such role", certain=True)

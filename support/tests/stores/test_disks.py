@@ -7,9 +7,9 @@ from pathlib import Path
 
 import pytest
 
-from holdfast.failover.disk_space import find_full_volumes
 from holdfast.faults.processes import ContainerRef
 from holdfast.kube.execution import ExecResult
+from holdfast.stores.common.disk_space import find_full_volumes
 from support.tests.controls.control import fake
 
 PLACES = [ContainerRef("shop", "db-0", "db")]

@@ -9,10 +9,10 @@ import pytest
 
 from holdfast.base.errors import Broken, ExitCode, Refusal
 from holdfast.facts.outages import PublishedOutage
-from holdfast.failover.failover import prepare_failover, require_writes_resume
 from holdfast.scenario.guards.cordons import reject_if_all_cordoned
 from holdfast.scenario.judging.outages import publish
 from holdfast.scenario.world import Things
+from holdfast.stores.common.failover import prepare_failover, require_writes_resume
 from holdfast.stores.redis.failover import MasterFailover
 from holdfast.stores.redis.writer import LEADING_PROBE, CacheWriters
 from support.tests.checks import test_views as views

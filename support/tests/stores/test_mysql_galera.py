@@ -9,9 +9,9 @@ import pytest
 
 from holdfast.base.errors import AccessDenied, Refusal, Skipped
 from holdfast.base.waiting import Deadline
-from holdfast.failover.store import Store
 from holdfast.faults.crashes import PodsKilled
 from holdfast.scenario.guards.safety import require_safe_fault
+from holdfast.stores.common.store import Store
 from support.tests.explained import raises_explained
 from support.tests.stores.lab import STORES_NAMESPACE, free_port, wait_until, write
 from support.tests.stores.mysql_lab import HOSTS, TEST_TABLE_GRANT, MysqlLab, servers

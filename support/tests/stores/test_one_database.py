@@ -11,9 +11,9 @@ import pytest
 from holdfast.base.errors import Refusal, Unknown
 from holdfast.base.limits import Limits
 from holdfast.base.waiting import Deadline
-from holdfast.clients.sql import Row
 from holdfast.faults.base import FaultRunner
 from holdfast.faults.guards import Guards
+from holdfast.observer.clients.sql import Row
 from holdfast.profiles import load_profile
 from holdfast.profiles.live import complete_from_cluster
 from holdfast.scenario.injection.injector import injector

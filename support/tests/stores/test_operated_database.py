@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 from holdfast.base.waiting import Deadline
-from holdfast.clients.sql import Row
+from holdfast.observer.clients.sql import Row
 from holdfast.scenario.injection.injector import injector
 from holdfast.scenario.platform.installation import ClientTimeouts
 from holdfast.scenario.world import World

@@ -8,7 +8,7 @@ import pytest
 
 from holdfast.base.errors import AccessDenied, Broken
 from holdfast.base.waiting import Deadline
-from holdfast.failover import health_checks
+from holdfast.stores.common import health_checks
 from support.tests.stores.lab import ADDRESSES, PASSWORD
 from support.tests.stores.redis_lab import namespace
 from support.tests.stores.test_postgres_outside import rented  # noqa: F401 (a fixture)

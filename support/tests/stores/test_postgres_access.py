@@ -13,9 +13,9 @@ import pytest
 
 from holdfast.base.errors import AccessDenied, Broken, Unknown
 from holdfast.base.limits import Limits
-from holdfast.failover import health_checks
 from holdfast.scenario.injection.injector import injector
 from holdfast.scenario.world import World
+from holdfast.stores.common import health_checks
 from holdfast.stores.postgres import writer
 from support.tests.explained import raises_explained
 from support.tests.stores.lab import PASSWORD, STORES_NAMESPACE, certificate, free_port, leadership_problems, wait_until

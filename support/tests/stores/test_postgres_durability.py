@@ -11,10 +11,10 @@ import pytest
 
 from holdfast.base.errors import AccessDenied, Refusal
 from holdfast.base.waiting import Deadline
-from holdfast.failover import health_checks
 from holdfast.findings.finding import Stops
 from holdfast.kube.execution import ExecResult
 from holdfast.scenario.injection.injector import injector
+from holdfast.stores.common import health_checks
 from holdfast.stores.postgres import rules
 from support.tests.explained import raises_explained
 from support.tests.stores.lab import STORES_NAMESPACE

@@ -14,8 +14,8 @@ import pytest
 
 from holdfast.base.errors import AccessDenied, Unknown
 from holdfast.base.waiting import Deadline
-from holdfast.clients.sql import SqlClient
 from holdfast.observer.agent.probes import probe_from
+from holdfast.observer.clients.sql import SqlClient
 from holdfast.stores.postgres import rules, writer
 from holdfast.stores.postgres.queries import PostgresConnection, PostgresLogin
 from holdfast.stores.postgres.view import find_replica_problems, find_sync_problems

@@ -17,11 +17,11 @@ from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption,
 from holdfast.base.cleaning import raise_cleanup_errors
 from holdfast.base.errors import AccessDenied, Broken, Refusal, Skipped, Unknown
 from holdfast.base.waiting import Deadline
-from holdfast.clients.sql import SqlError
-from holdfast.failover import failures, health_checks
-from holdfast.failover.base_store import begin_writing
-from holdfast.failover.external import store as external_store
+from holdfast.observer.clients.sql import SqlError
 from holdfast.scenario.world import World
+from holdfast.stores.common import failures, health_checks
+from holdfast.stores.common.base_store import begin_writing
+from holdfast.stores.common.external import store as external_store
 from holdfast.stores.postgres import slots
 from holdfast.stores.postgres.queries import PostgresConnection, PostgresLogin
 from support.tests.explained import raises_explained

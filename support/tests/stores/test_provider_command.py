@@ -10,8 +10,8 @@ from pathlib import Path
 
 import pytest
 
-from holdfast.failover.external.command import FailoverCommand, without_secrets
 from holdfast.faults.proof import FaultFailed
+from holdfast.stores.common.external.command import FailoverCommand, without_secrets
 from support.tests.stores.lab import wait_until
 
 WITH_A_CHILD = ["sh", "-c", "trap '' TERM; sleep 600 & echo $! > child; wait"]
@@ -55,7 +55,7 @@ def test_a_hanging_command_is_killed_with_its_children(tmp_path):
 
 @pytest.mark.process
 def test_the_command_does_not_outlive_a_killed_run(tmp_path):
-    start = "from holdfast.failover.external.command import FailoverCommand"
+    start = "from holdfast.stores.common.external.command import FailoverCommand"
     code = f"{start}; import sys; command = FailoverCommand({WITH_A_CHILD}, '.'); sys.stdin.read()"
     with subprocess.Popen([sys.executable, "-c", code], cwd=tmp_path, stdin=subprocess.PIPE) as run:
         child = child_in(tmp_path)

@@ -15,16 +15,16 @@ import yaml
 from holdfast.base.errors import Broken, Refusal, Skipped
 from holdfast.base.settings import IN_CLUSTER_VARIABLE
 from holdfast.base.waiting import SYSTEM_CLOCK
-from holdfast.failover.base_store import begin_writing
-from holdfast.failover.external import opt_in, provider
-from holdfast.failover.external.provider import ProviderFailoverFault
-from holdfast.failover.external.store import Identity
 from holdfast.faults.proof import FaultFailed
 from holdfast.profiles import load_profile
 from holdfast.runner.feature_targets import FeatureTarget, substitute_store
 from holdfast.runner.needs import NeedsChecker
 from holdfast.runner.tags import needs
 from holdfast.scenario.inspections.comparison import Comparison
+from holdfast.stores.common.base_store import begin_writing
+from holdfast.stores.common.external import opt_in, provider
+from holdfast.stores.common.external.provider import ProviderFailoverFault
+from holdfast.stores.common.external.store import Identity
 from holdfast.verdicts.ledger import compare_writes
 from support.tests.controls.control import fake
 from support.tests.explained import raises_explained

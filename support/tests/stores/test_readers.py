@@ -7,10 +7,10 @@ import pytest
 
 from holdfast.base.errors import Broken, Skipped, Unknown
 from holdfast.base.explanation import labelled
-from holdfast.failover import failover, ledger, readers
 from holdfast.findings.finding import Rule
 from holdfast.report.outages import OUTAGE, fault_outages_of, outage_console_line
 from holdfast.report.verdict import PROMISE_PARAMETER
+from holdfast.stores.common import failover, ledger, readers
 from holdfast.verdicts import deliveries
 from holdfast.verdicts.checkers import AtLeastOnce
 from holdfast.verdicts.history import History, ObservedAttempts

@@ -11,8 +11,8 @@ import pytest
 
 from holdfast.base.errors import AccessDenied, Broken, Refusal, Unknown
 from holdfast.base.waiting import Deadline
-from holdfast.failover import health_checks
 from holdfast.scenario.world import World
+from holdfast.stores.common import health_checks
 from support.tests.explained import raises_explained
 from support.tests.stores.lab import ADDRESSES, PASSWORD, STORES_NAMESPACE, InProcessObserver, free_port, wait_until
 from support.tests.stores.redis_lab import LocalRedis, running

@@ -10,13 +10,13 @@ import pytest
 
 from holdfast.base.errors import Broken, Refusal
 from holdfast.base.waiting import Deadline
-from holdfast.failover import health_checks
 from holdfast.faults.crashes import PodsKilled
 from holdfast.faults.node_agent.effects import PodsCutOff, bidirectional_rules
 from holdfast.findings.finding import Stops
 from holdfast.kube.errors import Forbidden
 from holdfast.kube.execution import ExecResult
 from holdfast.scenario.guards import safety
+from holdfast.stores.common import health_checks
 from holdfast.stores.redis import rules
 from support.tests.controls.control import fake
 from support.tests.explained import raises_explained

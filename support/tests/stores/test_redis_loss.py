@@ -12,8 +12,8 @@ import pytest
 
 from holdfast.base.errors import Broken, Unknown
 from holdfast.checks.outcomes import assert_no_data_lost
-from holdfast.failover import ledger
 from holdfast.scenario.incident import Incident
+from holdfast.stores.common import ledger
 from holdfast.stores.redis import tolerated_loss
 from holdfast.stores.redis.keys import key_of
 from holdfast.stores.redis.tolerated_loss import check_data_on_disk, check_replicated_data

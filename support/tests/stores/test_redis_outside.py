@@ -10,9 +10,9 @@ import yaml
 
 from holdfast.base.errors import AccessDenied, Refusal, Skipped, Unknown
 from holdfast.base.waiting import Deadline
-from holdfast.failover.base_store import begin_writing
-from holdfast.failover.external.store import NoAnswer
 from holdfast.findings.finding import Stops
+from holdfast.stores.common.base_store import begin_writing
+from holdfast.stores.common.external.store import NoAnswer
 from holdfast.stores.redis import memory, rules
 from holdfast.verdicts.ledger import compare_writes
 from support.tests.explained import raises_explained

@@ -2,7 +2,7 @@
 
 import pytest
 
-from holdfast.failover.base_store import begin_writing
+from holdfast.stores.common.base_store import begin_writing
 from holdfast.stores.redis import memory
 from support.tests.stores.lab import write
 from support.tests.stores.test_redis_outside import FIRST, Rented, alone

@@ -13,7 +13,7 @@ import psycopg
 import pytest
 
 from holdfast.base.errors import Broken, Unknown
-from holdfast.clients.sql import SqlAccount, SqlClient
+from holdfast.observer.clients.sql import SqlAccount, SqlClient
 from holdfast.stores.postgres.restore import freshness, rules
 from holdfast.stores.postgres.restore.judging import RestoreComparison
 from holdfast.stores.postgres.restore.loss import RestoreLoss

@@ -11,16 +11,16 @@ import yaml
 
 from holdfast.base.errors import Refusal, Skipped, Unknown
 from holdfast.base.limits import Limits
-from holdfast.failover import failover, ledger
-from holdfast.failover.base_store import ReadPlace
-from holdfast.failover.failover import new_incident
-from holdfast.failover.store import Leadership, PartitionedStore
-from holdfast.failover.store_kind import Kind
 from holdfast.findings.finding import Stops
 from holdfast.findings.printing import fixes
 from holdfast.scenario.incident import WorkloadIncident
 from holdfast.scenario.traffic import DIRECT, Writers
 from holdfast.scenario.world import Things
+from holdfast.stores.common import failover, ledger
+from holdfast.stores.common.base_store import ReadPlace
+from holdfast.stores.common.failover import new_incident
+from holdfast.stores.common.store import Leadership, PartitionedStore
+from holdfast.stores.common.store_kind import Kind
 from holdfast.verdicts.attempts import Attempt
 from holdfast.verdicts.ledger import StoredRow
 from support.tests.explained import raises_explained

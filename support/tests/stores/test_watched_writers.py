@@ -11,18 +11,19 @@ import pytest
 
 from holdfast.base.errors import Refusal
 from holdfast.base.settings import settings_from
-from holdfast.checks.watch import handover, judging
-from holdfast.checks.watch.change import ChangeIncident, TeamChange
-from holdfast.checks.watch.endurance import keep_measuring
+from holdfast.checks.endurance import handover
+from holdfast.checks.endurance.measuring import keep_measuring
 from holdfast.facts import folders
-from holdfast.failover import ledger
-from holdfast.failover.base_store import begin_writing, find_any_store
 from holdfast.faults.base import Injection
 from holdfast.observer import presence
 from holdfast.observer.observer import Observer
 from holdfast.observer.relay import relay
 from holdfast.scenario.traffic.traffic_guard import start_traffic
+from holdfast.stores.common import ledger
+from holdfast.stores.common.base_store import begin_writing, find_any_store
 from holdfast.verdicts.checkers import run_checkers
+from holdfast.watch import judging
+from holdfast.watch.change import ChangeIncident, TeamChange
 from support.tests.checks.watch.test_judging import verdict
 from support.tests.fakes.kubelet_fake import real_agent
 from support.tests.journeys.lab import Cluster

@@ -9,9 +9,9 @@ from typing import Any
 
 import pytest
 
-from holdfast.failover.failover import Failover
-from holdfast.failover.writers import EndpointWriters
 from holdfast.scenario.incident import Incident
+from holdfast.stores.common.failover import Failover
+from holdfast.stores.common.writers import EndpointWriters
 from holdfast.verdicts.attempts import Attempt, AttemptOutcome
 from holdfast.verdicts.ledger import compare_writes
 from support.tests.controls.customers import specified

@@ -12,8 +12,8 @@ import httpx
 from holdfast.base.errors import Unknown
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Deadline
-from holdfast.clients.http import trace_id
 from holdfast.facts.attach import attach_table
+from holdfast.observer.clients.http import trace_id
 from holdfast.scenario.inspections.results import TimedResponses
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.world import World

@@ -19,10 +19,10 @@ from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.checks.web.generic_system import GenericSystem
 from holdfast.checks.web.ingress import ingresses_of, ingresses_without_controller
 from holdfast.checks.web.observer_blocked import require_observer_not_blocked
-from holdfast.clients.http import HttpResponse
 from holdfast.facts.attach import attach_table
 from holdfast.kube import ApiError
 from holdfast.kube.lookups import stored_text
+from holdfast.observer.clients.http import HttpResponse
 from holdfast.scenario.platform.authority import private_ca, website_host_names
 from holdfast.scenario.platform.installation import Installation
 

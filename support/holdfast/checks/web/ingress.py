@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterable
 from fnmatch import fnmatchcase
 
-from holdfast.clients.http import HttpResponse
 from holdfast.kube import Json
 from holdfast.kube.ingresses import class_of, why_no_controller
 from holdfast.kube.lookups import try_list
 from holdfast.kube.routes import routes_for_host, routes_for_request, routes_in
+from holdfast.observer.clients.http import HttpResponse
 from holdfast.profiles.website import Web
 from holdfast.scenario.platform.installation import Installation
 

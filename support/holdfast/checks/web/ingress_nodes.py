@@ -14,9 +14,9 @@ from holdfast.checks.web.generic_system import GenericSystem
 from holdfast.checks.web.ingress import explain_unknown_host
 from holdfast.checks.web.observer_blocked import require_observer_not_blocked
 from holdfast.checks.web.pages import NOT_PUBLIC_STATUSES, open_page, page_problem
-from holdfast.clients.http import HttpResponse, HttpRoute
 from holdfast.kube import Json
 from holdfast.kube.policies import isolating_policies
+from holdfast.observer.clients.http import HttpResponse, HttpRoute
 from holdfast.profiles.website import Web
 from holdfast.scenario.inspections.results import TimedResponses
 from holdfast.scenario.platform.installation import Installation

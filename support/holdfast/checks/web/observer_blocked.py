@@ -11,12 +11,12 @@ from holdfast.base.errors import Unknown
 from holdfast.base.explanation import Detail, Explanation
 from holdfast.checks.web.ingress import ingresses_without_controller
 from holdfast.checks.web.site import SiteInstallation
-from holdfast.clients.http import HttpRequest, HttpResponse
 from holdfast.kube import ApiError, Json
 from holdfast.kube.meshes import SIDECARS
 from holdfast.kube.policies import allow_observer_command
 from holdfast.kube.selectors import selects
 from holdfast.observer.agent.failure import NetworkFailure
+from holdfast.observer.clients.http import HttpRequest, HttpResponse
 from holdfast.observer.install import NAMESPACE
 from holdfast.scenario.platform.installation import Installation
 

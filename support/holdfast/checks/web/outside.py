@@ -14,9 +14,9 @@ from holdfast.base.explanation import Explanation
 from holdfast.base.hosts import bracket_ipv6
 from holdfast.checks.web.pages import BROWSER_HEADERS, open_page, page_problem
 from holdfast.checks.web.skipped_balancer import skipped_balancer
-from holdfast.clients.http import HttpResponse
 from holdfast.facts.caveats import attach_caveat
 from holdfast.journeys.customer import describe_website
+from holdfast.observer.clients.http import HttpResponse
 from holdfast.observer.host_network import HostNetwork
 from holdfast.observer.joint_run import add_host_probes
 from holdfast.observer.on_host import HostAgent

@@ -7,10 +7,10 @@ from typing import Any, Protocol, runtime_checkable
 from urllib.parse import urljoin, urlsplit
 
 from holdfast.base.errors import Unknown
-from holdfast.clients.answers import cause_of
-from holdfast.clients.http import HttpResponse
 from holdfast.observer.agent.failure import NetworkFailure
 from holdfast.observer.agent.reading import text_contains
+from holdfast.observer.clients.answers import cause_of
+from holdfast.observer.clients.http import HttpResponse
 from holdfast.profiles.website import Web
 
 _MAX_REDIRECTS = 5

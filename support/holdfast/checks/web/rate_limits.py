@@ -7,7 +7,7 @@ from typing import Any
 
 from holdfast.base.errors import Unknown
 from holdfast.base.waiting import SYSTEM_CLOCK
-from holdfast.clients.http import HttpRequest, HttpResponse
+from holdfast.observer.clients.http import HttpRequest, HttpResponse
 from holdfast.scenario.platform.installation import RESPONSE_TIMEOUT_S, HttpClient
 
 _TOO_MANY_REQUESTS = 429

@@ -9,9 +9,9 @@ from holdfast.base.expect import expect
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.checks.web.logs import LOG_DELAY_S
 from holdfast.checks.web.request_logs import logged_every_request, read_request_logs
-from holdfast.clients.http import HttpResponse
 from holdfast.facts.redaction import encoded_forms
 from holdfast.kube.references import resolve
+from holdfast.observer.clients.http import HttpResponse
 from holdfast.scenario.inspections.results import HttpResponses
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.world import World

@@ -14,9 +14,9 @@ from holdfast.base.errors import Unknown
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import throughout
 from holdfast.checks.web.logs import LOG_DELAY_S, parse_json_line
-from holdfast.clients.http import HttpResponse, request_id
 from holdfast.kube import ApiError
 from holdfast.kube.references import resolve
+from holdfast.observer.clients.http import HttpResponse, request_id
 from holdfast.scenario.inspections.results import HttpResponses, TimedResponses
 from holdfast.scenario.platform.installation import Installation, Versions
 from holdfast.scenario.world import World

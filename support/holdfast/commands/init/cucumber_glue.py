@@ -16,9 +16,9 @@ from pathlib import Path
 from holdfast.base.feature_files import features_that_may_run
 from holdfast.base.paths import is_user_feature
 from holdfast.commands.step_listing import TYPICAL_PROFILE
+from holdfast.language import vocabulary
+from holdfast.language.own_steps import registry
 from holdfast.profiles import load_profile, profile_names
-from holdfast.runner import vocabulary
-from holdfast.runner.own_steps import registry
 from holdfast.runner.step_examples import example_steps
 
 _HEADER = """// Nothing runs this file. The Cucumber extension reads it to complete steps.

@@ -16,10 +16,10 @@ from holdfast.faults.crashes.ephemeral import pull_warning
 from holdfast.kube import ApiError, Cluster
 from holdfast.kube.admission import denial_message
 from holdfast.kube.workloads import list_owned_pods
+from holdfast.language.step_faults import FAULT_TAGS
 from holdfast.report.scenario_ids import bare_name_of
 from holdfast.runner.cluster_setup import resolve_pod_source
 from holdfast.runner.dry_runs import DryRuns
-from holdfast.runner.step_faults import FAULT_TAGS
 from holdfast.runner.tags import promise_ids
 
 _TIMEOUT_S = 20.0  # for all concurrent dry runs together

@@ -17,13 +17,10 @@ from holdfast.checks.web import outside
 from holdfast.checks.web.generic_system import GenericSystem
 from holdfast.checks.web.observer_blocked import require_observer_not_blocked
 from holdfast.checks.web.pages import NOT_PUBLIC_STATUSES, open_page, page_problem
-from holdfast.clients.sql import SqlError
 from holdfast.clusters.base import ClusterProvider
 from holdfast.commands.profile_check.check import ProfileCheckResult
 from holdfast.discovery.namespace import Namespace
 from holdfast.facts.redaction import redact
-from holdfast.failover.base_store import find_any_store
-from holdfast.failover.store import Store
 from holdfast.findings import rules
 from holdfast.findings.finding import Finding
 from holdfast.journeys import script
@@ -31,6 +28,7 @@ from holdfast.journeys.customer import Customer, explain_wrong_answer
 from holdfast.journeys.site_settings import list_upload_paths, read_upload_as_base64
 from holdfast.kube import ApiError, Cluster
 from holdfast.observer import agents
+from holdfast.observer.clients.sql import SqlError
 from holdfast.observer.install import NAMESPACE, NotInstalled
 from holdfast.observer.observer import Observer, ObserverError, RespError
 from holdfast.profiles import Profile, sentences
@@ -44,6 +42,8 @@ from holdfast.scenario.guards.safety import MEMBER_QUERY_TIMEOUT_S
 from holdfast.scenario.guards.stop_conditions import StopConditions
 from holdfast.scenario.suite import FaultSession, Lazy, Suite
 from holdfast.scenario.world import World
+from holdfast.stores.common.base_store import find_any_store
+from holdfast.stores.common.store import Store
 
 _MAX_THREADS = 16
 _START_DEADLINE_S = 4.0  # no further test starts after this, so that the whole check takes about ten seconds

@@ -14,7 +14,6 @@ from holdfast.commands.profile_check.connection_tests import CONNECTION_ERRORS, 
 from holdfast.commands.uninstall.removal import Uninstaller
 from holdfast.commands.uninstall.workloads import detect_unversioned_run
 from holdfast.facts.redaction import redact
-from holdfast.failover.base_store import find_any_store
 from holdfast.observer import presence
 from holdfast.observer.install import INSTANCE, ROLE
 from holdfast.observer.instances import DAEMONSETS, installed_versions, users_of
@@ -24,6 +23,7 @@ from holdfast.profiles.live import complete_from_cluster
 from holdfast.scenario.platform.store_abilities import RemovesTestData
 from holdfast.scenario.suite import Lazy, Suite
 from holdfast.scenario.world import World
+from holdfast.stores.common.base_store import find_any_store
 
 _RETRY_ADVICE = "Run `holdfast profile check` to install an observer, then uninstall again"
 _STOP_TIMEOUT_S = 15.0  # for an agent to end a run's probes and clean up after them

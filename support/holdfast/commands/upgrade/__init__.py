@@ -12,7 +12,7 @@ from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.paths import shipped_dir, workspace_dir
 from holdfast.base.text import NotUtf8, decode, encode_like
 from holdfast.commands.upgrade import features, profiles, selections
-from holdfast.runner import vocabulary
+from holdfast.language import vocabulary
 
 # Each changes the lines of a file in place, and yields remarks: the line, the text, whether the user has to act.
 _REWRITERS = {".feature": features.rewrite, ".yaml": profiles.rewrite, ".yml": profiles.rewrite}

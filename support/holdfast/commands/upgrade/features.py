@@ -12,10 +12,10 @@ from behave.parser import parse_feature
 from holdfast.base.feature_files import UnreadableFeature, read
 from holdfast.base.feature_settings import configured_language
 from holdfast.commands.upgrade.steps import StepRewriter
+from holdfast.language import vocabulary
+from holdfast.language.traffic_plan import plan_of
 from holdfast.migrations.format1 import upgrade_table
 from holdfast.migrations.steps import store_looked_up_in
-from holdfast.runner import vocabulary
-from holdfast.runner.traffic_plan import plan_of
 
 
 def rewrite(file: Path, lines: list[str]) -> Iterator[tuple[int, str, bool]]:

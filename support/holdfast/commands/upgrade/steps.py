@@ -11,9 +11,9 @@ from typing import Any
 from behave.model import Step
 
 from holdfast.commands.profile_check.fault_plan.team_patterns import team_may_define
+from holdfast.language.own_steps import is_defined_as_written, readings_of
+from holdfast.language.spelling import spelling_variants
 from holdfast.migrations import steps as former
-from holdfast.runner.own_steps import is_defined_as_written, readings_of
-from holdfast.runner.reading.spelling import spelling_variants
 
 _PLACEHOLDER = re.compile("<([^<>]+)>")
 Cells = Mapping[str, str]  # one row of an outline's Examples, by heading

@@ -13,7 +13,6 @@ from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.paths import workspace_dir
 from holdfast.base.progress import ProgressReporter
 from holdfast.base.terminal import HEARTBEAT
-from holdfast.checks.watch.command import CommandSpec, TeamCommand
 from holdfast.clusters import choice
 from holdfast.commands.test import run
 from holdfast.commands.watch import plan
@@ -21,7 +20,6 @@ from holdfast.commands.watch.coordinator import ADDRESS_VARIABLE, Coordinator
 from holdfast.facts import folders
 from holdfast.facts.commands import CommandRecord, record_file
 from holdfast.facts.stored_secrets import read_secrets
-from holdfast.failover.external.command import program_name
 from holdfast.kube import Cluster
 from holdfast.observer import presence
 from holdfast.profiles import Profile, load_profile, profile_names
@@ -30,6 +28,8 @@ from holdfast.report import run_record
 from holdfast.report.model import read_run
 from holdfast.report.watch_figures import read_change_summary, watch_figures
 from holdfast.runner.conclusion import read_run_verdict
+from holdfast.stores.common.external.command import program_name
+from holdfast.watch.command import CommandSpec, TeamCommand
 
 _USAGE = "Use `-- COMMAND` or `--command NAME`, or `--for 20m` with or without one of them."
 _POLL_INTERVAL_S = 0.25

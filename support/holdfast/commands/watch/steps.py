@@ -7,18 +7,18 @@ from dataclasses import replace
 from typing import Any
 
 from holdfast.base.terminal import activity
-from holdfast.checks.watch import judging
-from holdfast.checks.watch.change import TeamChange, measure_change
 from holdfast.commands.watch import plan
 from holdfast.commands.watch.coordinator import ADDRESS_VARIABLE, CoordinatedChange
 from holdfast.facts.caveats import attach_caveat
 from holdfast.facts.redaction import mask_secrets
-from holdfast.failover.base_store import begin_writing, find_any_store
+from holdfast.language.grammar import given, then, when
 from holdfast.profiles.watch import parse_duration
 from holdfast.runner.feature_targets import target_of_feature
-from holdfast.runner.grammar import given, then, when
 from holdfast.scenario.traffic.traffic_guard import guard_of, start_traffic
 from holdfast.scenario.world import Context, World
+from holdfast.stores.common.base_store import begin_writing, find_any_store
+from holdfast.watch import judging
+from holdfast.watch.change import TeamChange, measure_change
 
 
 def _join_watch(world: World) -> None:

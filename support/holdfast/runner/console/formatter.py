@@ -24,6 +24,7 @@ from behave.formatter.base import Formatter
 from holdfast.base.explanation import Explanation, RunStop, as_explanation, labelled
 from holdfast.base.terminal import HEARTBEAT, current_activity, escape_for_terminal, write
 from holdfast.facts.redaction import redact
+from holdfast.language.context_state import world_of
 from holdfast.report import formatter as report
 from holdfast.report import scenario_runs
 from holdfast.report.labels import RUN_ERROR_NAME, RUN_ERRORS_GROUP, name_of
@@ -33,7 +34,6 @@ from holdfast.runner import workspace
 from holdfast.runner.console.availability import POLL_INTERVAL_S, AvailabilityMonitor
 from holdfast.runner.console.events import Event, EventFile, EventKind
 from holdfast.runner.console.screen import Screen
-from holdfast.runner.context_state import world_of
 from holdfast.runner.feature_targets import target_of_feature
 from holdfast.runner.order import is_scenario_selected
 from holdfast.runner.tags import promise_ids

@@ -12,8 +12,8 @@ from behave.model import Step
 from behave.step_registry import StepRegistry
 
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.runner.own_steps import is_defined_as_written, readings_of
-from holdfast.runner.reading.spelling import normalize_units, spelling_variants
+from holdfast.language.own_steps import is_defined_as_written, readings_of
+from holdfast.language.spelling import normalize_units, spelling_variants
 
 _MIN_SIMILARITY = 0.75  # one wrong letter in four: "Than"
 _ADD_SCENARIO = 'Write a line "Scenario: ..." above it.'

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 
-from holdfast.clients.http import HttpResponse
+from holdfast.observer.clients.http import HttpResponse
 
 
 @dataclass(frozen=True, slots=True)

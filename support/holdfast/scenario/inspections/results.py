@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from typing import ClassVar
 
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.clients.http import HttpResponse
+from holdfast.observer.clients.http import HttpResponse
 
 
 class TimedResponses:

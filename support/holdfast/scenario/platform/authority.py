@@ -7,11 +7,11 @@ from urllib.parse import urlsplit
 
 from holdfast.base.errors import Unknown
 from holdfast.base.explanation import Explanation
-from holdfast.clients.http import UNVERIFIED_REMEDY
 from holdfast.facts.redaction import redact
 from holdfast.kube.locality import is_in_cluster
 from holdfast.kube.lookups import stored_certificates
 from holdfast.observer.agent.tls import REQUIRED, Tls
+from holdfast.observer.clients.http import UNVERIFIED_REMEDY
 from holdfast.scenario.platform.workloads import InstallationView
 
 

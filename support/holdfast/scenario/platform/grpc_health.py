@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import base64
 
-from holdfast.clients.http import HttpRequest
+from holdfast.observer.clients.http import HttpRequest
 from holdfast.observer.observer import Observer
 
 SERVING = "SERVING"

@@ -14,18 +14,18 @@ from holdfast.base.errors import Unknown
 from holdfast.base.explanation import Explanation
 from holdfast.base.hosts import bracket_ipv6, with_port
 from holdfast.base.waiting import Deadline
-from holdfast.clients.http import (
+from holdfast.facts.redaction import REDACTOR
+from holdfast.kube import Cluster, Json, NotFound
+from holdfast.kube.workloads import is_ready
+from holdfast.observer.agent.failure import NetworkFailure
+from holdfast.observer.clients.http import (
     HttpRequest,
     HttpResponse,
     TlsChoice,
     unverified_error,
     with_request_ids,
 )
-from holdfast.clients.sql import SqlClient
-from holdfast.facts.redaction import REDACTOR
-from holdfast.kube import Cluster, Json, NotFound
-from holdfast.kube.workloads import is_ready
-from holdfast.observer.agent.failure import NetworkFailure
+from holdfast.observer.clients.sql import SqlClient
 from holdfast.observer.load import LoadPlan
 from holdfast.observer.observer import HttpAnswer, Observer, require_http_answer
 from holdfast.observer.placement import CONTROL_PLANE

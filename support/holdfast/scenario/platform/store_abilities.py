@@ -6,7 +6,7 @@ that a type checker verifies the signature:
     class Etcd(Store, ReadsMembers, SwitchesOver): ...
 
 Shared code asks `isinstance(store, SwitchesOver)` before it calls the method. The methods that every store needs are
-in `holdfast.failover`. The protocols are here because the guards use some of them, and cannot import that package.
+in `holdfast.stores.common`. The protocols are here because the guards use some of them, and cannot import that package.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""The part of a store that an installation and the guards see. The store classes are in `holdfast.failover`."""
+"""The part of a store that an installation and the guards see. The store classes are in `holdfast.stores.common`."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from typing import ClassVar, Protocol, cast
 
 from holdfast.base.english import the
 from holdfast.base.errors import Unknown
-from holdfast.clients.sql import SqlClient
+from holdfast.observer.clients.sql import SqlClient
 from holdfast.profiles import Profile
 from holdfast.profiles.section import Section
 from holdfast.profiles.stores import KINDS, StoreSection

@@ -10,7 +10,7 @@ from typing import Any
 
 from holdfast.checks.served import FailedWrites
 from holdfast.checks.workloads.replacement import Deletion
-from holdfast.clients.http import HttpRequest, HttpResponse
+from holdfast.observer.clients.http import HttpRequest, HttpResponse
 from holdfast.verdicts.attempts import Attempt
 from holdfast_examples.bud_stack.binding import checks, customers, health, reasons, sidecars
 from holdfast_examples.bud_stack.binding.accounts import passwords, rate_limits, secrecy, sessions, signing_up

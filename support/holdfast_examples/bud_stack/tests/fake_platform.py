@@ -8,8 +8,8 @@ from typing import Any
 
 from holdfast import Pod
 from holdfast.base.waiting import SYSTEM_CLOCK
-from holdfast.clients.http import HttpRequest, HttpResponse
-from holdfast.clients.sql import Row
+from holdfast.observer.clients.http import HttpRequest, HttpResponse
+from holdfast.observer.clients.sql import Row
 from holdfast.profiles import load_profile
 from holdfast_examples.bud_stack.binding.installation import BudStack
 from holdfast_examples.bud_stack.binding.questions.inference_requests import expected_completion

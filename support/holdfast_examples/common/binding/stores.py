@@ -9,7 +9,7 @@ from collections.abc import Iterator, Sequence
 from typing import cast
 
 from holdfast import Installation, ObserverError, Pod, SqlClient
-from holdfast.clients.sql import SqlAccount
+from holdfast.observer.clients.sql import SqlAccount
 from holdfast.observer.observer import RespError
 from holdfast.plugin.traffic import DIRECT
 from holdfast.stores.postgres import tables

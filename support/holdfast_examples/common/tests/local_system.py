@@ -18,10 +18,10 @@ from ref_testing import LOOPBACK_IP
 from holdfast.base.cleaning import raise_cleanup_errors
 from holdfast.base.errors import Skipped
 from holdfast.base.limits import Limits
+from holdfast.language import vocabulary
 from holdfast.observer.agent.queries import run_query
 from holdfast.observer.observer import Observer
 from holdfast.profiles import Profile
-from holdfast.runner import vocabulary
 from holdfast.runner.installations import installation_for
 from holdfast.scenario.platform.workloads import Pod
 from holdfast.scenario.suite import OncePerRun

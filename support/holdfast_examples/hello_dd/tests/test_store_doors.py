@@ -16,7 +16,7 @@ from ref_testing import until
 
 from holdfast.base.errors import Broken, Skipped, Unknown
 from holdfast.base.expect import expect
-from holdfast.clients.http import HttpRequest, HttpResponse
+from holdfast.observer.clients.http import HttpRequest, HttpResponse
 from holdfast.profiles import load_profile
 from holdfast.scenario.world import World
 from holdfast_examples.common.binding.rejections import is_rejected_because

@@ -14,7 +14,7 @@ import pytest
 from holdfast.base.errors import Unknown
 from holdfast.base.matchers import ComplaintMatcher
 from holdfast.base.matchers.base import mismatch
-from holdfast.clients.http import HttpResponse
+from holdfast.observer.clients.http import HttpResponse
 from holdfast.profiles import load_profile
 from holdfast_examples.common.binding.rejections import is_rejected_because
 from holdfast_examples.common.binding.sales import confirms_exactly, costs

@@ -10,9 +10,9 @@ import pytest
 
 from holdfast.base.errors import Unknown
 from holdfast.base.ownership import MANAGED
-from holdfast.clients.sql import SqlError
 from holdfast.faults import history
 from holdfast.kube import ApiError, NotFound
+from holdfast.observer.clients.sql import SqlError
 from holdfast.observer.install import NAMESPACE
 from holdfast.scenario.suite import OncePerRun
 from holdfast.stores.postgres.table import PostgresLedgerTable

@@ -10,7 +10,7 @@ import pytest
 
 from holdfast.base.errors import Unknown
 from holdfast.base.matchers.base import mismatch
-from holdfast.clients.http import HttpResponse
+from holdfast.observer.clients.http import HttpResponse
 from holdfast_examples.common.binding import jwt
 from holdfast_examples.jewelry_shop.binding.reasons import REASONS
 from holdfast_examples.jewelry_shop.binding.sign_in import authentication

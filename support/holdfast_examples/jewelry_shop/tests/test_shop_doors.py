@@ -13,7 +13,7 @@ import yaml
 from pydantic import ValidationError
 
 from holdfast.base.errors import Broken, Skipped, Unknown
-from holdfast.clients.http import HttpResponse
+from holdfast.observer.clients.http import HttpResponse
 from holdfast.profiles import load_profile
 from holdfast.profiles.files import file_of
 from holdfast_examples.common.tests.scenario_coverage import promises_by_coverage, published

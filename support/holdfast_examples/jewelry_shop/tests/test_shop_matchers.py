@@ -14,11 +14,11 @@ from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.matchers.base import mismatch
 from holdfast.checks import served
 from holdfast.checks.web import request_logs
-from holdfast.clients.http import HttpResponse
-from holdfast.failover import ledger
+from holdfast.observer.clients.http import HttpResponse
 from holdfast.scenario.inspections import comparison
 from holdfast.scenario.judging.judgement import ExplainedVerdict, keeps_the_promise
 from holdfast.scenario.platform.installation import Versions
+from holdfast.stores.common import ledger
 from holdfast.stores.postgres import replica_checks
 from holdfast.verdicts.ledger import LedgerVerdict
 from holdfast.verdicts.verdict import Verdict

@@ -10,7 +10,7 @@ import pytest
 
 from holdfast.base.errors import Unknown
 from holdfast.base.matchers.base import mismatch
-from holdfast.clients.http import HttpResponse
+from holdfast.observer.clients.http import HttpResponse
 from holdfast_examples.common.binding import sales
 from holdfast_examples.jewelry_shop.binding.sales import prices
 from holdfast_examples.jewelry_shop.binding.tenants import row_snapshot

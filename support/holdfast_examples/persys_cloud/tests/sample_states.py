@@ -6,7 +6,7 @@ import json
 from dataclasses import replace
 from typing import Any
 
-from holdfast.clients.http import HttpResponse
+from holdfast.observer.clients.http import HttpResponse
 from holdfast.scenario.platform.workloads import Pod
 from holdfast.verdicts.attempts import Attempt, AttemptOutcome
 from holdfast_examples.persys_cloud.binding import dns

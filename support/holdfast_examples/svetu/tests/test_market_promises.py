@@ -13,7 +13,7 @@ import pytest
 from holdfast.base.errors import Unknown
 from holdfast.base.matchers import ComplaintMatcher
 from holdfast.base.matchers.base import mismatch
-from holdfast.clients.http import HttpRequest, HttpResponse
+from holdfast.observer.clients.http import HttpRequest, HttpResponse
 from holdfast.profiles import load_profile
 from holdfast_examples.common.binding.rejections import is_rejected_because
 from holdfast_examples.svetu.binding import (

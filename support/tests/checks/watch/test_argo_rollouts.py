@@ -3,10 +3,10 @@
 import pytest
 
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.checks.watch.changes.recorder import ChangeRecorder
-from holdfast.checks.watch.changes.states import Owner
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import error_for
+from holdfast.watch.changes.recorder import ChangeRecorder
+from holdfast.watch.changes.states import Owner
 from support.tests.checks.watch.test_changes import Api, Recording, job, pod, workload
 
 STEPS = {"strategy": {"canary": {"steps": [{"setWeight": 0}, {"pause": {}}, {"setWeight": 100}]}}}

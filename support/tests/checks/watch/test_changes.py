@@ -8,16 +8,16 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 
-from holdfast.checks.watch.changes.differences import Change, ChangeKind
-from holdfast.checks.watch.changes.log import ChangeLog, LoggedChange
-from holdfast.checks.watch.changes.recorder import ChangeRecorder
-from holdfast.checks.watch.changes.report import with_changes
-from holdfast.checks.watch.changes.states import Owner
 from holdfast.facts.timeline import FaultTimeline
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import Unreachable, error_for
 from holdfast.report.timeline.storage import _parse_timeline
 from holdfast.report.timeline.svg import draw_timeline
+from holdfast.watch.changes.differences import Change, ChangeKind
+from holdfast.watch.changes.log import ChangeLog, LoggedChange
+from holdfast.watch.changes.recorder import ChangeRecorder
+from holdfast.watch.changes.report import with_changes
+from holdfast.watch.changes.states import Owner
 from support.tests.patience import HUNG_S
 
 IN_PROFILE = [

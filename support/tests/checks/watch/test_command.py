@@ -17,13 +17,13 @@ from unittest.mock import MagicMock
 import pytest
 
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.checks.watch.command import CommandSpec, TeamCommand
-from holdfast.checks.watch.output import KEPT_CHARACTERS
 from holdfast.clusters.choice import ClusterChoice
 from holdfast.commands.watch.coordinator import CoordinatedChange, Coordinator
 from holdfast.facts.commands import read_commands, record_file
 from holdfast.kube.kubeconfig import read
 from holdfast.observer import presence
+from holdfast.watch.command import CommandSpec, TeamCommand
+from holdfast.watch.output import KEPT_CHARACTERS
 from support.tests.patience import HUNG_S
 
 pytestmark = pytest.mark.process
@@ -32,7 +32,7 @@ pytestmark = pytest.mark.process
 CALLER = """
 import os, signal, sys
 from pathlib import Path
-from holdfast.checks.watch.command import CommandSpec, TeamCommand
+from holdfast.watch.command import CommandSpec, TeamCommand
 if os.isatty(0):
     os.close(os.open(os.ttyname(0), os.O_RDWR))  # makes it the controlling terminal
 command = TeamCommand(CommandSpec("x", sys.argv[1:], Path.cwd(), os.environ, True), Path("record"), list)

@@ -12,8 +12,6 @@ import pytest
 
 from holdfast.base import interrupts
 from holdfast.base.errors import Refusal, Skipped, Unknown
-from holdfast.checks.watch import command_step
-from holdfast.checks.watch.change import ChangeResult, WatchedChange
 from holdfast.facts.commands import has_failed_command, read_commands
 from holdfast.faults.stop import Stopped
 from holdfast.profiles import Profile
@@ -21,6 +19,8 @@ from holdfast.scenario.suite import OncePerRun
 from holdfast.scenario.traffic import Writers
 from holdfast.scenario.world import World
 from holdfast.stores.redis.section import RedisSection
+from holdfast.watch import command_step
+from holdfast.watch.change import ChangeResult, WatchedChange
 from support.tests.checks.watch.test_command import wait_for
 from support.tests.checks.watch.test_judging import watched
 

@@ -12,8 +12,6 @@ import pytest
 
 from holdfast.base.errors import Broken, Unknown
 from holdfast.base.explanation import Explanation
-from holdfast.checks.watch import judging
-from holdfast.checks.watch.change import ChangeIncident, ChangeResult, assert_deployment_complete
 from holdfast.report.model import read_run
 from holdfast.report.outages import fault_outages_of
 from holdfast.report.verdict import judge, read_results
@@ -22,6 +20,8 @@ from holdfast.scenario.judging.outages import publish
 from holdfast.scenario.traffic import Traffic
 from holdfast.scenario.world import World
 from holdfast.verdicts.attempts import Journal
+from holdfast.watch import judging
+from holdfast.watch.change import ChangeIncident, ChangeResult, assert_deployment_complete
 from support.tests.observer.simulated import PAGE, LoadSheddingServer, capacity_during_fault, simulate
 from support.tests.report.test_one_outcome import result as allure_result
 

@@ -8,8 +8,8 @@ from unittest.mock import MagicMock
 
 import pytest
 
-from holdfast.checks.watch.masking import CommandMasker
 from holdfast.facts.stored_secrets import read_secrets
+from holdfast.watch.masking import CommandMasker
 
 SECRET = "tiger4lily"
 

@@ -22,13 +22,13 @@ from holdfast.faults.base import FaultRunner
 from holdfast.faults.guards import Guards
 from holdfast.faults.scripts import PROCESS_1
 from holdfast.kube.execution import ExecResult
+from holdfast.language.vocabulary import all_victims
 from holdfast.observer.observer import HttpAnswer
 from holdfast.profiles import load_profile
 from holdfast.profiles.live import complete_from_cluster
 from holdfast.runner.installations import installation_for
 from holdfast.runner.needs import NeedsChecker
 from holdfast.runner.tags import find
-from holdfast.runner.vocabulary import all_victims
 from holdfast.scenario.injection.injector import Injector
 from holdfast.scenario.injection.victim import Victim
 from holdfast.scenario.traffic import Traffic

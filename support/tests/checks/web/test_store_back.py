@@ -7,11 +7,11 @@ import pytest
 
 from holdfast.base.errors import Broken, Unknown
 from holdfast.checks import dependencies
-from holdfast.failover.external.provider import ProviderFailover
-from holdfast.failover.external.store import Identity
 from holdfast.scenario.judging.judgement import ExplainedVerdict
 from holdfast.scenario.traffic import DIRECT, OUTSIDE, Traffic, Writers
 from holdfast.scenario.traffic.spec import TrafficSpec
+from holdfast.stores.common.external.provider import ProviderFailover
+from holdfast.stores.common.external.store import Identity
 from holdfast.verdicts.downtime import Moment
 from holdfast.verdicts.verdict import Verdict
 from support.tests.controls.control import fake

@@ -11,8 +11,8 @@ from hamcrest import contains_string, is_not
 from holdfast.base.errors import Unknown
 from holdfast.checks.web.observer_blocked import require_observer_not_blocked
 from holdfast.checks.web.pages import open_page, page_problem
-from holdfast.clients.http import HttpRequest
 from holdfast.observer.agent import bodies, queries
+from holdfast.observer.clients.http import HttpRequest
 from support.tests.explained import raises_explained
 from support.tests.journeys.lab import Lab, laboratory
 from support.tests.journeys.shop import ShopResponse

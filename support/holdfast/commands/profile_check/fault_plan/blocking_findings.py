@@ -8,13 +8,13 @@ from __future__ import annotations
 
 from collections.abc import Collection, Mapping, Sequence
 
-from holdfast.failover.external.provider import PROVIDER
 from holdfast.faults import means
 from holdfast.findings.finding import Finding, Stops, stopped_by
 from holdfast.profiles.stores import StoreSection
 from holdfast.scenario.guards.decisions import application_stops, may_restart, store_stops
 from holdfast.scenario.injection.hits import Hit, Whom
 from holdfast.scenario.world import World
+from holdfast.stores.common.external.provider import PROVIDER
 
 _PRIMARY_TARGETS = (Whom.PRIMARY, Whom.SUCCESSOR, Whom.NODE_OF_PRIMARY, Whom.NODE_OF_MEMBER)
 

@@ -26,16 +26,16 @@ from holdfast.faults import means
 from holdfast.faults.guards import MAX_FAULT_DURATION_S
 from holdfast.findings.finding import Finding
 from holdfast.kube import ApiError, Unreachable
+from holdfast.language import step_faults, vocabulary
+from holdfast.language.grammar import is_disruptive
+from holdfast.language.own_steps import registry
+from holdfast.language.spelling import spelling_variants
 from holdfast.observer.observer import Observer
 from holdfast.profiles import Profile
 from holdfast.profiles.systems import systems_in
-from holdfast.runner import step_faults, vocabulary
 from holdfast.runner.dry_runs import DryRuns
 from holdfast.runner.feature_targets import FeatureTarget, substitute_store
-from holdfast.runner.grammar import is_disruptive
 from holdfast.runner.installations import installation_for
-from holdfast.runner.own_steps import registry
-from holdfast.runner.reading.spelling import spelling_variants
 from holdfast.runner.tags import promise_ids
 from holdfast.scenario.injection.hits import NODE_TARGETS, Hit, Whom
 from holdfast.scenario.suite import Lazy, Suite

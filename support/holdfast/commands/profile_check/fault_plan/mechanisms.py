@@ -7,12 +7,9 @@ from functools import cached_property
 
 from holdfast.base.errors import Refusal, Skipped, Unknown
 from holdfast.checks.workloads.pressure import RESOURCE_BY_MEANS, require_limits
-from holdfast.clients.sql import SqlError
 from holdfast.commands.profile_check.fault_plan.admission import Admission
 from holdfast.commands.profile_check.fault_plan.node_targets import NodeTargets
 from holdfast.commands.profile_check.fault_plan.outages import predict_skip
-from holdfast.failover.external import opt_in
-from holdfast.failover.external.provider import PROVIDER
 from holdfast.faults import means
 from holdfast.faults.base import Fault
 from holdfast.faults.crashes import running_containers
@@ -25,6 +22,7 @@ from holdfast.faults.spec import OptIn
 from holdfast.kube import ApiError
 from holdfast.kube.admission import NotAdmitted
 from holdfast.kube.rbac import find_missing_permissions
+from holdfast.observer.clients.sql import SqlError
 from holdfast.observer.observer import ObserverError, RespError
 from holdfast.profiles.stores import Server
 from holdfast.profiles.workload import WorkloadSection
@@ -34,6 +32,8 @@ from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.store_abilities import GuardsSwitchover
 from holdfast.scenario.platform.store_workload import StoreWorkload
 from holdfast.scenario.platform.workloads import Pod, Workload
+from holdfast.stores.common.external import opt_in
+from holdfast.stores.common.external.provider import PROVIDER
 
 _EXEC, _EPHEMERAL, _SKIPPED = "exec", "ephemeral container", "skipped: "
 _EXPECTED_ERRORS = (ApiError, ObserverError, SqlError, Refusal, RespError, Unknown)

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 
 from holdfast.base.errors import Refusal, Skipped
-from holdfast.failover.failures import require_switchover_off_control_plane
 from holdfast.faults import means
 from holdfast.faults.guards import require_safe_node
 from holdfast.faults.nodes import NodeFailure
@@ -13,6 +12,7 @@ from holdfast.scenario.injection import lost_nodes
 from holdfast.scenario.injection.hits import Hit, Whom
 from holdfast.scenario.platform.workloads import Pod
 from holdfast.scenario.world import World
+from holdfast.stores.common.failures import require_switchover_off_control_plane
 
 Rejections = Mapping[str, Refusal | Skipped]  # by node or zone
 
