@@ -78,11 +78,11 @@ def calls_can_be_disturbed(context: Context, service: str) -> None:
     context.world.installation.route_through_proxy(context.world, service)
 
 
-@when("{victim:Victim} {loss:Loss}", hits=hits_of_step_arguments)
-def victim_is_lost(context: Context, victim: Victim, loss: str) -> None:
+@when("{victim:Victim} {one_off:OneOffFault}", hits=hits_of_step_arguments)
+def inject_one_off_fault(context: Context, victim: Victim, one_off: str) -> None:
     """Inject a one-time fault, such as a crash. The same step gives a node its power back, or withdraws a release."""
-    # "the primary database is killed without warning" calls `lose_leader` in stores/common/failures.py.
-    victim.inject_one_off(context.world, loss)
+    # "the primary database is killed without warning" calls `lose_primary` in stores/common/failures.py.
+    victim.inject_one_off(context.world, one_off)
 
 
 @when('the {store:Store} "{name}" that it uses crashes', hits=_hits_of_used_store)
@@ -113,16 +113,16 @@ def victim_is_late(context: Context, victim: Victim, late: Duration, span: Durat
     )
 
 
-@when("{victim:Victim} {trouble:Trouble} for {span:Duration}", hits=hits_of_step_arguments)
-def victim_is_in_trouble(context: Context, victim: Victim, trouble: str, span: Duration) -> None:
+@when("{victim:Victim} {timed:TimedFault} for {span:Duration}", hits=hits_of_step_arguments)
+def inject_fault_for(context: Context, victim: Victim, timed: str, span: Duration) -> None:
     """Inject a lasting fault into the target, such as a hang. It ends by itself after this time."""
-    inject_timed_fault(context.world, lambda: victim.inject_timed(context.world, trouble, span))
+    inject_timed_fault(context.world, lambda: victim.inject_timed(context.world, timed, span))
 
 
-@when("{victim:Victim} {trouble:Trouble} for up to {span:Duration}", hits=hits_of_step_arguments)
-def victim_is_in_trouble_until_judged(context: Context, victim: Victim, trouble: str, span: Duration) -> None:
+@when("{victim:Victim} {timed:TimedFault} for up to {span:Duration}", hits=hits_of_step_arguments)
+def inject_fault_for_up_to(context: Context, victim: Victim, timed: str, span: Duration) -> None:
     """Inject a lasting fault into the target. It ends after this time, or once a later step has checked its effect."""
-    inject_timed_fault(context.world, lambda: victim.inject_timed(context.world, trouble, span), up_to=True)
+    inject_timed_fault(context.world, lambda: victim.inject_timed(context.world, timed, span), up_to=True)
 
 
 @when("the {service:Part} answers {late:Duration} late for {span:Duration}", hits=_hits_of_late_calls)

@@ -54,7 +54,7 @@ def disk_cannot_be_filled(context: Context) -> None:
 @then("the replicas refuse direct writes")
 def replicas_refuse_writes(context: Context) -> None:
     """Every replica rejects a direct write because it is read-only."""
-    attempts = replica_checks.try_to_write_to_followers(context.world.installation)
+    attempts = replica_checks.try_to_write_to_replicas(context.world.installation)
     expect(attempts, replica_checks.are_refused_as_read_only(), "A replica of the database accepts writes")
 
 

@@ -23,7 +23,7 @@ def customers_are_back(context: Context, are_back: str, limit: Duration) -> None
     """The downtime that customers saw is within the limit, even at the upper bound of the measurement."""
     judged = incident_of(context.world).judge(limit)
     headline = f"Customers {are_back} again within {limit}: {judged.verdict.reason}"
-    expect(judged, keeps_the_promise(f"customers served within {limit}", figure_told=True), headline)
+    expect(judged, keeps_the_promise(f"customers served within {limit}", value_in_headline=True), headline)
 
 
 @then("customers {are_back:Back} again within {limit:Duration} {moment:Moment}")
@@ -31,7 +31,7 @@ def customers_are_back_after(context: Context, are_back: str, limit: Duration, m
     """Customers are served again in time, counted from a later moment such as the end of the failure."""
     judged = dependencies.MOMENTS[moment](context.world, limit)
     headline = f"Customers {are_back} again within {limit} {moment}: {judged.verdict.reason}"
-    expect(judged, keeps_the_promise(f"customers served within {limit}", figure_told=True), headline)
+    expect(judged, keeps_the_promise(f"customers served within {limit}", value_in_headline=True), headline)
 
 
 @then("a new primary {store:Member} is elected")

@@ -57,5 +57,5 @@ def _connect(kubeconfig: Path, timeout: float, _content: bytes, _process_id: int
     try:
         transport, _ = open_transport(kubeconfig, None, timeout)
     except Refusal as refusal:  # its remedy is for a user's own cluster
-        raise Unreachable(0, "no connection to the API server", refusal.sentence.rstrip(".")) from refusal
+        raise Unreachable(0, "no connection to the API server", refusal.problem.rstrip(".")) from refusal
     return transport

@@ -49,7 +49,7 @@ def _cluster_size(requested: int | None, platform: LabProvider) -> int:
         raise Refusal(
             f"The cluster has {counted(existing, 'node')}, and must be recreated to have {requested}.",
             "Nothing was deleted. Leave out --nodes to keep the cluster, or delete it with `holdfast down`.",
-            ExitCode.IN_THE_WAY,
+            ExitCode.CONFLICT,
         )
     return requested or existing or DEFAULT_NODES
 

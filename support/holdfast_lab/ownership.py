@@ -40,7 +40,7 @@ def require_no_foreign_namespace(namespaces: Sequence[Object], system: ExampleSy
         raise Refusal(
             f"{system.name} needs the namespace {taken[0]}, which already exists and was not created by holdfast.",
             "Move its contents to another namespace and delete it. Nothing was changed.",
-            ExitCode.IN_THE_WAY,
+            ExitCode.CONFLICT,
         )
 
 
@@ -52,7 +52,7 @@ def require_no_foreign_workloads(workloads: Sequence[Object], system: ExampleSys
             f"The namespace {system.namespace} must be deleted, but contains workloads that holdfast did not deploy: "
             f"{', '.join(foreign)}.",
             "Move them to another namespace. Nothing was changed.",
-            ExitCode.IN_THE_WAY,
+            ExitCode.CONFLICT,
         )
 
 
@@ -71,5 +71,5 @@ def require_no_foreign_resources(resources: Sequence[Object], namespaces: Sequen
             f"The operator of {system.name} must be removed, but that would delete {', '.join(foreign)}, "
             "which holdfast did not deploy.",
             "Save what you need, and delete them. Nothing was changed.",
-            ExitCode.IN_THE_WAY,
+            ExitCode.CONFLICT,
         )

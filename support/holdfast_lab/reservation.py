@@ -75,5 +75,5 @@ def _in_use_error(holder: str, activity: str) -> Refusal:
     return Refusal(
         f"The cluster is in use by {holder}, and {activity} would interfere with it.",
         "Wait for it to finish, or stop it with Ctrl-C.",
-        ExitCode.IN_THE_WAY,
+        ExitCode.CONFLICT,
     )

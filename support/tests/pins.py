@@ -135,7 +135,7 @@ def _check_npm(scratch: Path) -> Source:
     try:
         report.install_into(home)
     except Refusal as refusal:
-        gone = [refusal.sentence]
+        gone = [refusal.problem]
     return Source("reports/package-lock.json", "always", len(json.loads(lock.read_text())["packages"]) - 1, gone)
 
 

@@ -28,7 +28,7 @@ class ExitCode(IntEnum):
     UNKNOWN_SYSTEM = 14
     NOT_ROOT = 15
     NO_DISK_SPACE = 16
-    IN_THE_WAY = 17  # another cluster, another run or a user's workloads occupy what is needed
+    CONFLICT = 17  # another cluster, another run or a user's workloads occupy what is needed
     UNSAFE_TARGET = 18
     NOTHING_RUN = 19
     BUILD_FAILED = 20  # a registry is unavailable or a build step failed
@@ -86,7 +86,7 @@ class Broken(ExplainedError, AssertionError):
         return shorten(self.explanation)
 
     @property
-    def whole(self) -> str:
+    def full_message(self) -> str:
         """The full message if shortening has cut something from it, and otherwise an empty string."""
         full = str(self.explanation)
         return full if is_cut(str(self), full) else ""
@@ -108,20 +108,20 @@ class AccessDenied(Unknown):
 class Refusal(ExplainedError):
     """Stops a command before it does harm. It is never printed as a stack trace.
 
-    Its headline is the sentence followed by the remedy. For more lines, pass an `Explanation` as the sentence.
+    Its headline is the problem followed by the remedy. For more lines, pass an `Explanation` as the problem.
     """
 
-    def __init__(self, sentence: str | Explanation, remedy: str, exit_code: ExitCode) -> None:
+    def __init__(self, problem: str | Explanation, remedy: str, exit_code: ExitCode) -> None:
         self.remedy = remedy
         self.exit_code = exit_code
-        self.sentence = sentence.headline if isinstance(sentence, Explanation) else sentence
-        headline = f"{self.sentence} {remedy}".strip()
-        super().__init__(replace(sentence, headline=headline) if isinstance(sentence, Explanation) else headline)
+        self.problem = problem.headline if isinstance(problem, Explanation) else problem
+        headline = f"{self.problem} {remedy}".strip()
+        super().__init__(replace(problem, headline=headline) if isinstance(problem, Explanation) else headline)
 
 
-def unsafe_target(sentence: str | Explanation, remedy: str) -> Refusal:
-    """Return the error to raise when a fault is not safe to inject. `sentence` says why, and `remedy` what to do."""
-    return Refusal(sentence, remedy, ExitCode.UNSAFE_TARGET)
+def unsafe_target(problem: str | Explanation, remedy: str) -> Refusal:
+    """Return the error to raise when a fault is not safe to inject. `problem` says why, and `remedy` what to do."""
+    return Refusal(problem, remedy, ExitCode.UNSAFE_TARGET)
 
 
 class Skipped(ExplainedError):
@@ -141,7 +141,7 @@ def full_messages_of(error: BaseException | None) -> str:
     """Return the full text of each shortened message in this error's chain of causes, or "" if none was shortened."""
     messages = []
     while error is not None:
-        if isinstance(error, Broken) and error.whole:
-            messages.append(error.whole)
+        if isinstance(error, Broken) and error.full_message:
+            messages.append(error.full_message)
         error = error.__cause__ or error.__context__
     return "\n\n".join(messages)

@@ -24,8 +24,8 @@ class NotOwned(Refusal):
     """Somebody else's object has a name that holdfast needs."""
 
     def __init__(self, what: str, remedy: str = "Rename it, or delete it if nobody needs it.") -> None:
-        sentence = f"{what} already exists, and nothing shows that holdfast created it."
-        super().__init__(sentence, f"It was not changed. {remedy}", ExitCode.UNSAFE_TARGET)
+        problem = f"{what} already exists, and nothing shows that holdfast created it."
+        super().__init__(problem, f"It was not changed. {remedy}", ExitCode.UNSAFE_TARGET)
 
 
 def run_of(ledger: str) -> str:

@@ -147,7 +147,7 @@ def logs_to_read(world: World, since: datetime) -> list[Suggestion]:
     subjects = _tested_entries(world)
     of_unhealthy, of_hit, of_subjects, of_others = [], [], [], []
     for name, entry in system.profile.entries.items():
-        unhealthy = [pod for pod in system.parts.pods(name) if pod.trouble and not pod.leaving]
+        unhealthy = [pod for pod in system.parts.pods(name) if pod.problem and not pod.leaving]
         pod_prefix = reference_to(system.profile.namespace_of(name), f"{entry.name}-", system.namespace)
         if unhealthy:
             of_unhealthy.append(_inspect_pod(system.at(name), entry, unhealthy[0]))
@@ -183,7 +183,7 @@ def _inspect_pod(system: Installation, entry: WorkloadSection, pod: Pod) -> Sugg
         command = kubectl(system.namespace, "logs", pod.name, *_container_flag(entry), "--previous")
     else:
         command = kubectl(system.namespace, "describe", "pod", pod.name)
-    return Suggestion(f"the pod {pod.name}: {pod.trouble}", command)
+    return Suggestion(f"the pod {pod.name}: {pod.problem}", command)
 
 
 def _suggest_logs(system: Installation, entry: WorkloadSection, since: datetime) -> Suggestion:

@@ -53,7 +53,7 @@ def delete_everything(world: World) -> Failover:
     system = world.installation
     pods = all_pods(system)
     namespace = only_namespace(map(system.profile.namespace_of, system.profile.entries))
-    incident.strike(PodsKilled(namespace, [pod.name for pod in pods]), recovery_budget.startup_budget(), pods)
+    incident.inject(PodsKilled(namespace, [pod.name for pod in pods]), recovery_budget.startup_budget(), pods)
     start.since = incident.at
     return incident
 

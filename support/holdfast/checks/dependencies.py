@@ -83,7 +83,7 @@ def declare_failover(system: Installation, name: str, noun: str) -> Hit:
 
 
 def crash(world: World, name: str = "", noun: str = "") -> None:
-    """Crash the primary of a store that the scenario's website uses, or any member if it has no leader.
+    """Crash the primary of a store that the scenario's website uses, or any member if it has no primary.
 
     Without a name, the store is the only one that it uses.
     """
@@ -93,7 +93,7 @@ def crash(world: World, name: str = "", noun: str = "") -> None:
     if not entry.has_pods:
         raise Skipped(NO_PODS)
     _start_store_writer(world, entry.noun)
-    lose = failures.lose_leader if entry.has_leader else failures.lose_member
+    lose = failures.lose_primary if entry.has_leader else failures.lose_member
     world.incident = lose(world, entry.noun, PodLoss.CRASH)
 
 

@@ -155,7 +155,7 @@ def _check_workloads(system: Installation) -> ObservationsAndCauses:
         causes.extend(state.complaints())
     for state in states:
         for pod in state.active_pods:
-            if not pod.ready and not pod.trouble:
+            if not pod.ready and not pod.problem:
                 causes.extend(_last_readiness_failure(system, pod))
     return [str(state) for state in states], [*causes, *dict.fromkeys(unexpected_endpoints)]
 

@@ -28,7 +28,7 @@ from holdfast.verdicts.verdict import Measurement
 class LostFailureDomain(WorkloadIncident):
     """A website's loss of a node or a zone. The fault can end as soon as requests succeed again."""
 
-    def explain(self, seen: Measurement, limit: float) -> Sequence[Complaint]:
+    def explain(self, measurement: Measurement, limit: float) -> Sequence[Complaint]:
         """Return the likely causes of the downtime, starting with unready pods that the fault did not hit.
 
         Replacement pods that are still starting are left out.
@@ -45,7 +45,7 @@ class LostFailureDomain(WorkloadIncident):
             for pod in pods
             if pod.node and not pod.ready and pod.uid not in new
         ]
-        return record_causes(self.world, [*down, *self.causes]) or WorkloadIncident.explain(self, seen, limit)
+        return record_causes(self.world, [*down, *self.causes]) or WorkloadIncident.explain(self, measurement, limit)
 
     def await_effect(self, within: float) -> bool:
         """Wait up to `within` seconds for requests to succeed steadily again. Always return True."""
@@ -145,4 +145,4 @@ def lose_zone(world: World, seconds: float) -> LostFailureDomain:
     ]
     causes += [f"{name} was in the lost zone {zone}" for name in only_there if name not in system.website_workloads]
     incident = LostFailureDomain(world, traffic, None, causes=causes, missing="missing after the loss of a zone")
-    return incident.strike(fault, hit=disturbances.system_pods_on(world, zones[zone]))
+    return incident.inject(fault, hit=disturbances.system_pods_on(world, zones[zone]))

@@ -54,7 +54,7 @@ def servers_of(noun: str) -> LookUp:
     return lambda world: InspectedMembers(find_any_store(world.installation, noun))
 
 
-def leader_of(name: str) -> LookUp:
+def primary_of(name: str) -> LookUp:
     """Return a function that looks up the primary of the named store. It raises Unknown if there is no primary."""
 
     def look_up(world: World) -> InspectedPrimary:
@@ -94,7 +94,7 @@ def assert_no_differences(inspection: Inspection) -> None:
 
 def store_with_primary(world: World, name: str) -> Store:
     """Return the named store, which must have a primary."""
-    world.things.put(leader_of(name)(world))
+    world.things.put(primary_of(name)(world))
     return world.things.get(InspectedPrimary).store
 
 

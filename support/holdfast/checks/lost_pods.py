@@ -25,7 +25,7 @@ def lost_pods(world: World, pods: Sequence[Pod]) -> list[Pod]:
 def _is_lost(pod: Pod, record: InjectedFault) -> bool:
     fault, now = record.fault, SYSTEM_CLOCK.now()
     if isinstance(fault, NodeFault):
-        return pod.node == fault.machine and now < record.ended_at
+        return pod.node == fault.node_name and now < record.ended_at
     if not isinstance(fault, PodsCrashed | ProcessesKilled) or now > record.ended_at + _STATUS_DELAY_S:
         return False
     places = fault.places if isinstance(fault, PodsCrashed) else [fault.place]

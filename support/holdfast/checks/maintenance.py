@@ -114,9 +114,9 @@ def require_drained_node_exists(world: World, *, scenario_failed: bool) -> None:
             drain.fault.node(world.installation.cluster)
     if drain.fault.node_vanished:
         raise Refusal(
-            f"Inconclusive: somebody else has removed the node {drain.fault.machine} that was drained.",
+            f"Inconclusive: somebody else has removed the node {drain.fault.node_name} that was drained.",
             "Find out what removed it, such as a node autoscaler or an upgrade, and run the scenario again.",
-            ExitCode.IN_THE_WAY,
+            ExitCode.CONFLICT,
         )
 
 
@@ -125,7 +125,7 @@ def drain_primary_node(world: World, noun: str) -> Incident:
     _skip_unless_drain_allowed(world)
     incident = prepare_failover(world, noun)
     incident.missing = "missing after the maintenance"
-    return drain_node(incident, incident.leader.node)
+    return drain_node(incident, incident.primary.node)
 
 
 def drain_member_node(world: World, noun: str) -> Incident:
@@ -169,7 +169,7 @@ def drain_node(incident: Incident, node: str) -> Incident:
     fault = NodeDrained(settings, node, system.namespace, pod_names, MAX_CORDON_S, evict_other_teams)
     if not evict_other_teams:
         disturbances.report_spared_pods(system, [node], pods)
-    incident.strike(fault, hit=pods).ends_early = True
+    incident.inject(fault, hit=pods).ends_early = True
     drain = Drain(fault, incident.at)
     world.things.put(drain)
 
@@ -206,12 +206,12 @@ def assert_node_drained(world: World, limit: float) -> None:
     left = max(0.0, limit - (SYSTEM_CLOCK.now() - drain.at))
     world.eventually(lambda _: drain.obstacles(), gone, left, reason, must_take_it=True)
     took = (fault.emptied_at or SYSTEM_CLOCK.now()) - drain.at
-    rows = [("node", fault.machine), ("evicted", ", ".join(fault.pods)), ("empty after", f"{took:.0f} s")]
+    rows = [("node", fault.node_name), ("evicted", ", ".join(fault.pods)), ("empty after", f"{took:.0f} s")]
     attach_table("The drain", ["figure", "value"], [*rows, ("promised", f"{limit:g} s")])
     if took > limit:
-        raise Broken(Explanation(f"{reason}.", observations=[f"{fault.machine} was empty after {took:.0f} s"]))
+        raise Broken(Explanation(f"{reason}.", observations=[f"{fault.node_name} was empty after {took:.0f} s"]))
     if held := ["/".join(pod) for pod in fault.remaining_pods if pod in fault.refused]:
-        attach_caveat(f"Pods of other teams could not be evicted from {fault.machine}: {', '.join(held)}.")
+        attach_caveat(f"Pods of other teams could not be evicted from {fault.node_name}: {', '.join(held)}.")
 
 
 def victims(nouns: Iterable[str]) -> list[Victim]:

@@ -48,8 +48,8 @@ def _with_name(victim: Victim, noun: str, name: str) -> Victim:
     return replace(
         victim,
         name=f'{victim.name} "{name}"',
-        losses={text: in_named_store(action) for text, action in victim.losses.items()},
-        troubles={text: in_named_store(action) for text, action in victim.troubles.items()},
+        one_off_faults={text: in_named_store(action) for text, action in victim.one_off_faults.items()},
+        timed_faults={text: in_named_store(action) for text, action in victim.timed_faults.items()},
         aim=in_named_store(victim.aim) if victim.aim else None,
         store_noun=noun,
         store_name=name,

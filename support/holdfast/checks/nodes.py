@@ -65,7 +65,7 @@ class TargetNode:
 
 @dataclass(slots=True)
 class LostNode(Incident):
-    """The loss of a node under traffic. Its `leader` is the database's primary, if there is a database."""
+    """The loss of a node under traffic. `primary` is the database's, if there is a database."""
 
     node: TargetNode
     ingress_nodes: Sequence[str] = field(kw_only=True)  # without the lost node
@@ -82,9 +82,9 @@ class LostNode(Incident):
             )
             traffic.settle(run.marks[self.injection.before], deadline.left())
 
-    def extra_endpoints(self, ways: Sequence[MeasuredEndpoint], limit: float) -> Sequence[MeasuredEndpoint]:
+    def extra_endpoints(self, measured: Sequence[MeasuredEndpoint], limit: float) -> Sequence[MeasuredEndpoint]:
         """Measure and judge the downtime through each remaining ingress node."""
-        del ways
+        del measured
         if not self.ingress_nodes:  # clients use a Service
             return ()
         self.traffic.stop_all()
@@ -96,9 +96,9 @@ class LostNode(Incident):
             endpoints.append(MeasuredEndpoint(f"looks through {name}", measurement, verdict, attempts, fault))
         return endpoints
 
-    def explain(self, seen: Measurement, limit: float) -> Sequence[Complaint]:
+    def explain(self, measurement: Measurement, limit: float) -> Sequence[Complaint]:
         """Return the likely causes of the downtime, starting with workloads that ran only on the lost node."""
-        del seen, limit
+        del measurement, limit
         before = {name: self.ready_pods_before.get(name, ()) for name in self.system.website_workloads}
         alone = [name for name, pods in before.items() if pods and {pod.node for pod in pods} == {self.node.name}]
         crowded = [rules.ONE_NODE.found(f"every pod was on the lost node: {name}").of(name) for name in alone]
@@ -115,11 +115,11 @@ def prepare_target_node(world: World) -> TargetNode:
     candidates = sorted(_worker_nodes(world.installation, workloads), key=lambda node: len(node.missing_workloads))
     if not candidates:
         raise Unknown("the cluster has no worker node to power off")
-    leader = world.installation.database.leading_pod()
+    primary = world.installation.database.leading_pod()
     preferred = [node for node in candidates if not node.missing_workloads] or candidates
-    chosen = next((node for node in preferred if node.name != leader.node), preferred[0])
-    if chosen.name == leader.node:
-        failures.switch_over_avoiding(world, {leader.node})
+    chosen = next((node for node in preferred if node.name != primary.node), preferred[0])
+    if chosen.name == primary.node:
+        failures.switch_over_avoiding(world, {primary.node})
     return _move_missing_workloads(world, chosen)
 
 
@@ -138,7 +138,7 @@ def _prepare_node_with_website(world: World) -> None:
     """Choose a node with the website's pods for a later power cut, preferably one without a database's primary."""
     system = world.installation
     databases = {system.the(Workload, name) for name in system.profile.section(DATABASE)}
-    leading_nodes = {
+    primary_nodes = {
         database.leading_pod().node for database in databases if isinstance(database, Store) and database.entry.has_pods
     }
     if world.suite.platform.node_faults is None:  # any node will do, and no pod is moved for it
@@ -151,7 +151,7 @@ def _prepare_node_with_website(world: World) -> None:
         return
     candidates = sorted(
         _worker_nodes(system, system.website_workloads),
-        key=lambda node: (node.name in leading_nodes, len(node.missing_workloads)),
+        key=lambda node: (node.name in primary_nodes, len(node.missing_workloads)),
     )
     if not candidates:
         raise Unknown("the cluster has no worker node to power off")
@@ -277,21 +277,21 @@ def cut_power(world: World) -> LostNode:
     has_database_pods = (
         any(entry.has_pods for entry in system.profile.section(DATABASE).values()) and system.database.entry.has_pods
     )
-    leader = system.database.leading_pod() if has_database_pods else None
-    with_leader = leader is not None and leader.node == node.name
+    primary = system.database.leading_pod() if has_database_pods else None
+    with_primary = primary is not None and primary.node == node.name
     unsuitable = f"{node.name} is not suitable for this test"
     if node.missing_workloads:
         raise Unknown(f"{unsuitable}: it has no pod of {', '.join(node.missing_workloads)}")
-    if with_leader and not system.is_website:
-        raise Unknown(f"{unsuitable}: it runs the primary, {leader}")
+    if with_primary and not system.is_website:
+        raise Unknown(f"{unsuitable}: it runs the primary, {primary}")
     budget = recovery_budget.rescheduling_budget(
         control_plane.not_ready_after(system.cluster),
         control_plane.evicted_after(system.cluster, _movable_pods_on(system, node.name)),
     )
-    incident = LostNode(world, traffic, leader, node, ingress_nodes=list(addresses))
-    incident.causes = ["the primary of the database was on the lost node"] if with_leader else []
+    incident = LostNode(world, traffic, primary, node, ingress_nodes=list(addresses))
+    incident.causes = ["the primary of the database was on the lost node"] if with_primary else []
     fault = node_loss_fault(world, node.name, NODE_BACK_S, NodeFailure.POWER_OFF)
-    return incident.strike(fault, budget, affected_by_loss_of(system, node.name))
+    return incident.inject(fault, budget, affected_by_loss_of(system, node.name))
 
 
 def _movable_pods_on(system: Installation, node: str) -> list[Json]:

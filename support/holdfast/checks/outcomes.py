@@ -39,7 +39,7 @@ def assert_downtime_within(world: World, limit: float) -> None:
         incident.await_end()  # the outage may come late
     judged = incident.judge(limit)
     headline = f"The downtime of {incident.traffic.specification.target} was too long: {judged.verdict.reason}"
-    expect(judged, keeps_the_promise(f"a downtime within {limit:g} s", figure_told=True), headline)
+    expect(judged, keeps_the_promise(f"a downtime within {limit:g} s", value_in_headline=True), headline)
     _assert_earlier_downtime_within(incident, limit)
 
 
@@ -124,7 +124,7 @@ def assert_took_over_within(incident: Failover, limit: float) -> None:
 
     Polling for the new primary proves nothing about a limit that has passed during an earlier step.
     """
-    writes = [write for write in incident.confirmed_after() if write.answered_by != incident.leader.name]
+    writes = [write for write in incident.confirmed_after() if write.answered_by != incident.primary.name]
     if not writes:
         remedy = "Make this the first step after the fault."
         raise Unknown(Explanation("There is a new primary, but no write shows when it took over.", remedies=[remedy]))

@@ -233,7 +233,7 @@ def _await_service(incident: RollingDrain, since: float, period: str) -> None:
     if not judged.verdict.kept and judged.verdict.flaw is None:
         judged = replace(judged, verdict=replace(judged.verdict, reason=downtime))
     headline = f"Customers were not served {period}: {downtime}"
-    expect(judged, keeps_the_promise("customers served again", figure_told=True), headline)
+    expect(judged, keeps_the_promise("customers served again", value_in_headline=True), headline)
     raise Unknown(f"requests did not succeed steadily {period}, so no further node was drained")
 
 
@@ -294,7 +294,7 @@ def assert_served_throughout(world: World, limit: float) -> None:
 
     judged = incident.judge(limit)
     headline = f"Customers were not served again in time: {judged.verdict.reason}"
-    expect(judged, keeps_the_promise(f"customers served within {limit:g} s", figure_told=True), headline)
+    expect(judged, keeps_the_promise(f"customers served within {limit:g} s", value_in_headline=True), headline)
     if own_failures:
         raise Unknown(describe_own_failures(own_failures))
     for result in strict:

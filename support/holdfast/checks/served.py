@@ -143,7 +143,7 @@ def _load_spike_statistics(world: World) -> RequestStatistics:
         errors,
         latency.p95,
         _MIN_REQUESTS_IN_LOAD_SPIKE,
-        latency.troubles,
+        latency.problems,
         masked_problems,
     )
 

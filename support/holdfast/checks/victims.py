@@ -58,7 +58,9 @@ def generic_victims(workloads: Iterable[str], nouns: Sequence[str] = (DATABASE, 
     victims.append(rolling_drain.VICTIM)
     if CACHE in nouns:
         victims.append(
-            Victim("a Sentinel", troubles={_STOPPED: _fault_action(stop_pods, means.STOP_ONE, Whom.ONE, _sentinels)})
+            Victim(
+                "a Sentinel", timed_faults={_STOPPED: _fault_action(stop_pods, means.STOP_ONE, Whom.ONE, _sentinels)}
+            )
         )
     victims.extend(_WEBSITE)  # last, so that it overrides a workload that is also called "website"
     return victims
@@ -125,7 +127,7 @@ def _disk_victim(workload: str) -> Victim:
     """Define the fault target "the disk of a pod of the <workload>", which can be filled up."""
     return Victim(
         f"the disk of a pod of the {workload}",
-        troubles={"is full": _fault_action(fill_volume, means.FILL, Whom.ONE, workload)},
+        timed_faults={"is full": _fault_action(fill_volume, means.FILL, Whom.ONE, workload)},
     )
 
 
@@ -228,8 +230,8 @@ _WEBSITE = [
         {CRASHES: run(dependencies.crash).hitting(dependencies.declare_crash())},
         {"does not respond": run(silence.cut_off_from_store).hitting(silence.SILENCE)},
     ),
-    Victim("DNS", troubles={"does not respond": run(silence.cut_off_from_dns).hitting(silence.SILENCE)}),
-    Victim("a zone with a pod of the website", troubles={"is cut off from the network": _ZONE_LOST}),
+    Victim("DNS", timed_faults={"does not respond": run(silence.cut_off_from_dns).hitting(silence.SILENCE)}),
+    Victim("a zone with a pod of the website", timed_faults={"is cut off from the network": _ZONE_LOST}),
     _one_pod_victim(WEBSITE, website, application, {}),
     _all_pods_victim(WEBSITE, website, application),
 ]
@@ -240,6 +242,6 @@ _POWER_CUT = replace(incident_action(nodes.cut_power), hits=nodes.hits_of_power_
 _KILL_ALL_PODS = incident_action(cold_start.delete_everything).hitting(Hit(means.KILL, Whom.ALL, all_workloads))
 _NODES = [
     Victim("this node", {"loses its power": _POWER_CUT, "gets its power back": run(restore_power).hitting()}),
-    Victim("every node", troubles={"is without power": _BLACKOUT}),
+    Victim("every node", timed_faults={"is without power": _BLACKOUT}),
     Victim("every part of the system", {KILLED_WITHOUT_WARNING: _KILL_ALL_PODS}),
 ]

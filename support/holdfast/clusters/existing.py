@@ -39,5 +39,5 @@ class ExistingProvider:
         try:
             cluster = self._connect()
         except Refusal as refusal:
-            return [HostPrerequisite("cluster", False, refusal.sentence, refusal.remedy, refusal.exit_code)]
+            return [HostPrerequisite("cluster", False, refusal.problem, refusal.remedy, refusal.exit_code)]
         return [HostPrerequisite("cluster", True, f"context {cluster.context} at {cluster.server}")]

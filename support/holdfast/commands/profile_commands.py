@@ -161,7 +161,7 @@ def _contexts_of(name: str, log: Echo) -> list[str]:
     try:
         return [load_profile(name).cluster.context]
     except Refusal as refusal:
-        log(f"{refusal.sentence.splitlines()[0].rstrip(':.')}. Reverting faults anyway.")
+        log(f"{refusal.problem.splitlines()[0].rstrip(':.')}. Reverting faults anyway.")
     except Exception as error:  # also a broken feature file or settings module, which loading a profile reads
         log(f"The profile {name} could not be loaded ({type(error).__name__}). Reverting faults anyway.")
     try:

@@ -30,7 +30,7 @@ def print_rights(groups: Sequence[str], user: str) -> int:
         replaced = [rbac_manifest.role_name_for(profile.cluster.namespace, NAMESPACE, user) for profile in profiles]
         privileged = is_privileged_for_others(target.connect(), replaced)
     needed = [
-        (profile, chosen if groups else rbac.groups_for_profile(profile, machines=has_node_faults))
+        (profile, chosen if groups else rbac.groups_for_profile(profile, has_node_faults=has_node_faults))
         for profile in profiles
     ]
     sys.stdout.write(f"---\n{rbac.manifest(needed, user, privileged=privileged)}")

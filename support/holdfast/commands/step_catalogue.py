@@ -21,7 +21,7 @@ from holdfast.language.vocabulary import all_victims, phrases_by_type, registere
 from holdfast.scenario.injection.victim import VictimAction
 
 _ORDER = ("given", "when", "then")
-_FAULT_TYPES = ("Loss", "Trouble")  # listed per victim: not every fault applies to each
+_FAULT_TYPES = ("OneOffFault", "TimedFault")  # listed per victim: not every fault applies to each
 _FUNCTION_REFERENCE = re.compile(r"runs [\w.]+:.*")  # a search ignores the names of functions
 
 

@@ -142,7 +142,7 @@ def _describe_targets(examples: Sequence[ExampleStep]) -> Iterator[str]:
     faults_by_target: dict[str, list[str]] = {}
     for example in examples:
         pattern = example.definition.pattern
-        if pattern.endswith((":Loss}", ":Trouble} for {span:Duration}")) and "victim" in example.values:
+        if pattern.endswith((":OneOffFault}", ":TimedFault} for {span:Duration}")) and "victim" in example.values:
             target = example.values["victim"]
             faults_by_target.setdefault(target, []).append(example.text.removeprefix(f"{target} "))
     targets_by_faults: dict[tuple[str, ...], list[str]] = {}

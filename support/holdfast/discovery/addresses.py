@@ -28,7 +28,9 @@ class Address:
 
     host: str
     port: int = 0  # 0 if the settings give none
-    told: bool = True  # whether the settings identify the technology; otherwise only a Service of that name can
+    kind_is_known: bool = (
+        True  # whether the settings identify the technology; otherwise only a Service of that name can
+    )
     tls: bool = False
     user: str = ""
     user_from: str = ""  # <secret>/<key>
@@ -127,7 +129,7 @@ def _parse_dsn(text: str, kind: str, sources: Sources) -> Iterator[Address]:
         identified = matches_store_kind(kind, address.host, address.port) or (
             matches_syntax and not is_other_store_port(kind, address.port)
         )
-        yield replace(address, told=identified)
+        yield replace(address, kind_is_known=identified)
 
 
 def _parse_variables(settings: Mapping[str, str], kind: str, sources: Sources | None) -> Iterator[Address]:
@@ -148,7 +150,7 @@ def _parse_variables(settings: Mapping[str, str], kind: str, sources: Sources | 
                 kind, address.port
             )
             yield replace(
-                address, told=names_kind or matches_store_kind(kind, address.host, address.port), variable=name
+                address, kind_is_known=names_kind or matches_store_kind(kind, address.host, address.port), variable=name
             )
 
 
@@ -198,7 +200,7 @@ def _address_from_fields(
         yield Address(
             host=host_port[1].strip("[]").rstrip(".").lower(),
             port=int(port) if re.fullmatch(r"[0-9]{1,5}", port) and int(port) < 2**16 else 0,
-            told=kind_is_known,
+            kind_is_known=kind_is_known,
             tls=bool(_TLS.fullmatch(first_value("sslmode", "ssl", "tls", "usetls", "usessl"))),
             user=plain_name(user),
             user_from=secret_reference(user),

@@ -81,9 +81,13 @@ def as_name_list(value: str | Sequence[str] | None) -> list[str]:
 
 
 def with_endpoints(
-    found: DiscoveredComponent, ways: Iterable[str], usual: str, mentions: Mentions, asked: Collection[str] = ()
+    found: DiscoveredComponent,
+    write_endpoints: Iterable[str],
+    usual: str,
+    mentions: Mentions,
+    asked: Collection[str] = (),
 ) -> DiscoveredComponent:
-    """Return the discovered store `found` with `writes_to` set to the endpoints `ways`, those in use first.
+    """Return the discovered store `found` with `writes_to` set to the endpoints `write_endpoints`, those in use first.
 
     The key is omitted if the only endpoint is the default, `usual`. `asked` are the Services that clients query to find
     the primary, such as the Sentinels'.
@@ -95,15 +99,15 @@ def with_endpoints(
             return mentions.of(asked, found)
         return mentions.of([endpoint.partition(":")[0].rpartition(".")[2]], found)
 
-    endpoints = list(dict.fromkeys(filter(None, ways)))
+    endpoints = list(dict.fromkeys(filter(None, write_endpoints)))
     has_several = len(endpoints) > 1
     if has_several:
         endpoints = sorted(endpoints, key=lambda endpoint: not is_mentioned(endpoint))[:MAX_ENDPOINTS]
     if endpoints in ([], [usual]):
-        return replace(found, ways=endpoints)
+        return replace(found, write_endpoints=endpoints)
     entry = {**found.entry, "writes_to": endpoints if has_several else endpoints[0]}
     comments = {**found.comments, "writes_to": _WRITES_TO_COMMENT if has_several else ""}
-    return replace(found, entry=entry, ways=endpoints, comments=comments)
+    return replace(found, entry=entry, write_endpoints=endpoints, comments=comments)
 
 
 ENDPOINT_NOT_MEASURED = Rule(
@@ -119,11 +123,11 @@ def unmeasured_endpoint_findings(store: DiscoveredComponent, entry: object) -> l
     if not isinstance(entry, EndpointsSection):
         return []
     findings = []
-    for endpoint in map(entry.parse_endpoint, store.ways):
-        if endpoint in entry.ways:
+    for endpoint in map(entry.parse_endpoint, store.write_endpoints):
+        if endpoint in entry.write_endpoints:
             continue
         # A pod's DNS name matters only if there is no Service, because measuring a Service shows more.
-        if "." in endpoint.name and entry.ways:
+        if "." in endpoint.name and entry.write_endpoints:
             continue
         route = endpoint.title if endpoint.port else f"by {endpoint.title}"
         findings.append(ENDPOINT_NOT_MEASURED.found(f"applications can also write {route}, which is not measured"))

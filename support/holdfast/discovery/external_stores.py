@@ -98,7 +98,7 @@ def _describe_store(kind: str, host: str, port: int, references: Sequence[_Store
         entry,
         unseen=[_NOT_CHECKED],
         comments=comments,
-        ways=services,
+        write_endpoints=services,
         clients=clients,
     )
 
@@ -128,7 +128,7 @@ def _references_in_workloads(
             for address in addresses_in(sources, kind):
                 match = local_host.fullmatch(address.host)
                 service = match[1] if match and match[1] in external_services else ""
-                known_by_settings = address.told and not is_other_store_port(kind, address.port)
+                known_by_settings = address.kind_is_known and not is_other_store_port(kind, address.port)
                 known_by_service = service in store_services and not address.port
                 if (known_by_settings or known_by_service) and (service or is_outside(address.host)):
                     credential = sources.credential(hint(f"{kind}.client_passwords"))[0]

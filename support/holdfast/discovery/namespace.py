@@ -39,7 +39,7 @@ class Namespace:
     name: str
     objects: Mapping[str, Sequence[Json]]  # by kind, as the cluster client calls it
     unread: Sequence[str] = ()  # which kinds could not be read, and why
-    entrance: bool = False  # whether the cluster has an ingress controller that holdfast finds by itself
+    has_ingress_controller: bool = False  # whether the cluster has an ingress controller that holdfast finds by itself
     controllers: Sequence[Json] = ()  # the pods in the namespace of that controller
     classes: Sequence[Json] | None = None  # the cluster's IngressClasses; None when they could not be read
     cluster: Cluster | None = None  # for the little that is read only when it is needed
@@ -160,7 +160,7 @@ def read_namespace(cluster: Cluster, name: str) -> Namespace:
         name,
         objects,
         unread,
-        entrance=any(map(is_ingress_pod, controllers)),
+        has_ingress_controller=any(map(is_ingress_pod, controllers)),
         controllers=controllers,
         classes=classes,
         cluster=cluster,

@@ -137,7 +137,7 @@ def _store_identifiers(store: DiscoveredComponent) -> Iterator[str]:
     for workload in store.covers:
         for part in workload.parts:
             yield from (service["metadata"]["name"] for service in part.services)
-    yield from (endpoint.partition(":")[0] for endpoint in store.ways)
+    yield from (endpoint.partition(":")[0] for endpoint in store.write_endpoints)
     if "external" in store.entry:  # its Secret belongs to an application
         return
     for value in store.entry.values():

@@ -161,23 +161,23 @@ def _workloads_of(chain: Chain) -> set[DeclaredWorkload]:
     return workloads
 
 
-def _one_site_per_application(namespace: Namespace, backends: Backends, entrances: Sequence[_Site]) -> list[_Site]:
+def _one_site_per_application(namespace: Namespace, backends: Backends, routed_sites: Sequence[_Site]) -> list[_Site]:
     """Follow these sites through their proxies, and keep one path for each application of each host.
 
     A page tests only the workloads that serve it, so each application needs a website of its own.
     """
     candidates: list[_Site] = []
-    for entrance in entrances:
-        for chain in backends.follow(entrance.chain, entrance.host):
-            route = entrance.route
-            is_added_by_proxy = chain.path != entrance.chain.path
+    for routed_site in routed_sites:
+        for chain in backends.follow(routed_site.chain, routed_site.host):
+            route = routed_site.route
+            is_added_by_proxy = chain.path != routed_site.chain.path
             if (
                 route
                 and is_added_by_proxy
                 and route not in routes_for_request(namespace.routes, route.host, chain.path)
             ):
                 continue  # another route takes this path before it reaches the proxy
-            candidates.append(replace(entrance, chain=chain))
+            candidates.append(replace(routed_site, chain=chain))
 
     def rank(site: _Site) -> tuple[bool, bool, int]:
         """Return a sort key that prefers the root, then a path that contains the health page, then the shortest."""
@@ -251,7 +251,7 @@ def _public_entry(namespace: Namespace, route: Route) -> dict[str, str]:
     if route.published:  # only on the host's loopback, which leads to a controller on the nodes
         has_controller = route.kind == "Ingress" and namespace.controller_namespace
         return entry | {"entrance": namespace.controller_namespace} if has_controller else {}
-    return entry if namespace.entrance or route.kind != "Ingress" else {}
+    return entry if namespace.has_ingress_controller or route.kind != "Ingress" else {}
 
 
 def _load_balancer_sites(namespace: Namespace, backends: Backends) -> Iterator[_Site]:
@@ -273,13 +273,13 @@ def _internal_sites(namespace: Namespace, backends: Backends) -> list[_Site]:
     """Return a site for each workload with an HTTP Service, except for workers and those behind another's proxy."""
     serving = backends.serving_pages()
     covered: set[DeclaredWorkload] = set()
-    entrances: list[_Site] = []
+    routed_sites: list[_Site] = []
     for backend in [backend for backend in serving if not all(map(is_worker, backend.workloads))] or serving:
         if not covered.issuperset(backend.workloads):
             covered.update(backend.workloads)
             name = backend.name if len(backend.workloads) > 1 else backend.workloads[0].name
-            entrances.append(_Site(name, _service_entry(backend), Chain("/", [[backend]])))
-    sites = _one_site_per_application(namespace, backends, entrances)
+            routed_sites.append(_Site(name, _service_entry(backend), Chain("/", [[backend]])))
+    sites = _one_site_per_application(namespace, backends, routed_sites)
     behind_proxy: set[DeclaredWorkload] = set()
     for site in sites:
         behind_proxy |= _workloads_of(replace(site.chain, hops=site.chain.hops[1:]))

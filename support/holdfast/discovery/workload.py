@@ -56,7 +56,7 @@ class DiscoveredComponent:
     comments: Mapping[str, str] = field(default_factory=dict)  # entry key -> YAML comment
     covers: Sequence[DeclaredWorkload] = ()  # the workloads that it accounts for, its poolers among them
     shut_out: Sequence[str] = ()  # NetworkPolicies that keep the observer out, each with the remedy
-    ways: Sequence[str] = ()  # a store's endpoints, in the notation of `writes_to`
+    write_endpoints: Sequence[str] = ()  # a store's endpoints, in the notation of `writes_to`
     clients: Sequence[DeclaredWorkload] = ()  # the workloads that refer to an external store
     # Builders of the technology-specific fixes for this installation. They return no changes if no fix is known.
     changes: Mapping[Rule, Callable[[Finding], Sequence[Change]]] = field(default_factory=dict, compare=False)

@@ -48,7 +48,7 @@ class Fault(Protocol):
 
     - `spec`: its `FaultSpec`. Without one, the guards assume that it deletes the pods that it hits. `BaseFault`
       requires it, and derives `kind` and `rights` from it.
-    - `pod` or `pods` (names), `place` or `places` (containers), `machine` (a node): what it hits, for the guards.
+    - `pod` or `pods` (names), `place` or `places` (containers), `node_name` (a node): what it hits, for the guards.
       A pod outside the fault's namespace is named <namespace>/<name>.
     - `aimed_at`: the names of the pods or workloads that it acts on, if it has none of those attributes.
     - `unstoppable`: why a stop condition could not end it early.
@@ -71,7 +71,7 @@ class Fault(Protocol):
     def seconds(self) -> float:
         """The time until the fault expires, or 0 if it is instantaneous."""
 
-    def rights(self) -> Sequence[Permission]:
+    def required_permissions(self) -> Sequence[Permission]:
         """Return the RBAC permissions that the fault needs."""
 
     def precheck(self, cluster: Cluster) -> str:
@@ -310,7 +310,9 @@ class FaultRunner:
         """Raise unless the fault is allowed now. Return a description of its target's state."""
         self._check_lease()
         self._stop.check_before_fault(fault)
-        self._guards.check(fault.namespace, fault.rights(), alongside=alongside, reach=blast_radius_of(fault))
+        self._guards.check(
+            fault.namespace, fault.required_permissions(), alongside=alongside, reach=blast_radius_of(fault)
+        )
         try:
             return fault.precheck(self._cluster)
         except NotFound as error:
@@ -429,7 +431,7 @@ def blast_radius_of(fault: Fault) -> BlastRadius:
     pod_names = getattr(fault, "pods", None) or [getattr(fault, "pod", None)]
     pods = [(place.namespace, place.pod) for place in places if place is not None]
     pods += [resolve(str(name), fault.namespace) for name in pod_names if name is not None]
-    nodes = [str(fault.machine)] if hasattr(fault, "machine") else []
+    nodes = [str(fault.node_name)] if hasattr(fault, "node_name") else []
     return BlastRadius(pods, nodes, fault.seconds, fault.target, aimed_at)
 
 
@@ -460,5 +462,5 @@ def _reject_if_reverted(reverted_objects: Sequence[str]) -> None:
         raise Refusal(
             f"Inconclusive: another actor, such as a GitOps controller, reverted the fault in {reverted_objects[0]}.",
             "Pause GitOps syncing and other changes to the system during a run.",
-            ExitCode.IN_THE_WAY,
+            ExitCode.CONFLICT,
         )

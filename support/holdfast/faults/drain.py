@@ -123,7 +123,7 @@ class NodeDrained(BaseFault):
     )
 
     settings: JobSettings
-    machine: str
+    node_name: str
     namespace: str
     pods: Sequence[str]
     seconds: float
@@ -144,7 +144,7 @@ class NodeDrained(BaseFault):
     @property
     def target(self) -> str:
         others = " and all else" if self.everybody else ""
-        return f"node {self.machine} with {describe_all(self.pods, self.namespace)}{others}"
+        return f"node {self.node_name} with {describe_all(self.pods, self.namespace)}{others}"
 
     @property
     def remaining_pods(self) -> list[NamespacedName]:
@@ -159,7 +159,7 @@ class NodeDrained(BaseFault):
     def _namespaces(self) -> list[str | None]:
         return _drained_namespaces(self.namespace, self.pods, all_teams=self.everybody)
 
-    def rights(self) -> Sequence[Permission]:
+    def required_permissions(self) -> Sequence[Permission]:
         permissions: list[Permission] = []
         for namespace in self._namespaces:
             permissions += drain_permissions(namespace)
@@ -170,12 +170,12 @@ class NodeDrained(BaseFault):
 
         Raise Refusal unless the node is schedulable.
         """
-        node = cluster.get("nodes", self.machine)
+        node = cluster.get("nodes", self.node_name)
         self._node_uid = node["metadata"].get("uid", "")
         if not is_schedulable(node):
-            message = f"The node {self.machine} is already NotReady or cordoned."
+            message = f"The node {self.node_name} is already NotReady or cordoned."
             raise unsafe_target(message, "Wait until it is Ready and schedulable: kubectl get nodes")
-        pods = pods_to_evict(cluster, self.machine, self.namespace, self.pods, all_teams=self.everybody)
+        pods = pods_to_evict(cluster, self.node_name, self.namespace, self.pods, all_teams=self.everybody)
         self._remaining_uids = {
             (pod["metadata"]["namespace"], pod["metadata"]["name"]): pod["metadata"]["uid"] for pod in pods
         }
@@ -194,7 +194,7 @@ class NodeDrained(BaseFault):
         Other teams' pods are not tried, because one that cannot be evicted simply stays on the node.
         """
         with raise_only_denials():
-            dry.patch("nodes", self.machine, cordon_patch(dry.get("nodes", self.machine), self._job.name))
+            dry.patch("nodes", self.node_name, cordon_patch(dry.get("nodes", self.node_name), self._job.name))
         for pod in self.pods:
             namespace, name = resolve(pod, self.namespace)
             with raise_only_denials(), ignoring_deferral():
@@ -210,9 +210,9 @@ class NodeDrained(BaseFault):
             "serviceAccountName": _SERVICE_ACCOUNT,
             "securityContext": self.settings.source.security_context(),
             "nodeSelector": {"kubernetes.io/os": "linux"},
-            **uncordon_placement(cluster, self.machine, self._job.image),
+            **uncordon_placement(cluster, self.node_name, self._job.image),
         }
-        return {"node": self.machine, "seconds": self.seconds}, pod, RESTRICTED
+        return {"node": self.node_name, "seconds": self.seconds}, pod, RESTRICTED
 
     def arm(self, cluster: Cluster, image: str) -> None:
         """Start the Job that will uncordon the node even if this run dies."""
@@ -240,13 +240,15 @@ class NodeDrained(BaseFault):
     def _cordon(self, cluster: Cluster) -> None:
         """Cordon the node, retrying on write conflicts. Raise FaultFailed if it is already cordoned."""
         for _ in range(_CORDON_ATTEMPTS):
-            node = cluster.get("nodes", self.machine)
+            node = cluster.get("nodes", self.node_name)
             if node["spec"].get("unschedulable"):
-                raise FaultFailed(f"somebody else cordoned the node {self.machine} while the drain was being prepared")
+                raise FaultFailed(
+                    f"somebody else cordoned the node {self.node_name} while the drain was being prepared"
+                )
             with contextlib.suppress(Conflict):
-                cluster.patch("nodes", self.machine, cordon_patch(node, self._job.name))
+                cluster.patch("nodes", self.node_name, cordon_patch(node, self._job.name))
                 return
-        raise FaultFailed(f"could not cordon the node {self.machine}: every attempt conflicted with another update")
+        raise FaultFailed(f"could not cordon the node {self.node_name}: every attempt conflicted with another update")
 
     @property
     def is_over(self) -> bool:
@@ -258,7 +260,7 @@ class NodeDrained(BaseFault):
 
         Raise ApiError if it cannot be read.
         """
-        node = find(cluster, "nodes", self.machine) or None
+        node = find(cluster, "nodes", self.node_name) or None
         if node is None or self._node_uid not in ("", node["metadata"].get("uid")):
             self.node_vanished = True
         return node
@@ -284,7 +286,7 @@ class NodeDrained(BaseFault):
 
     def _refresh_remaining_pods(self, cluster: Cluster) -> None:
         """Update which pods are still on the node, and record when the last of the system's pods has left."""
-        pods = _list_pods(cluster, self.machine, self._namespaces)
+        pods = _list_pods(cluster, self.node_name, self._namespaces)
         uids = {pod["metadata"]["uid"] for pod in pods}
         self._remaining_uids = {pod: uid for pod, uid in self._remaining_uids.items() if uid in uids}
         if not (self.emptied_at or any(map(self.is_system_pod, self._remaining_uids))):
@@ -310,12 +312,12 @@ class NodeDrained(BaseFault):
     def verify_injected(self, cluster: Cluster, within: float) -> str:
         """Check that the node is cordoned, and return a summary of the granted and the refused evictions."""
         del within
-        if not cluster.get("nodes", self.machine)["spec"].get("unschedulable"):
-            raise FaultFailed(f"the node {self.machine} is schedulable although it was cordoned")
+        if not cluster.get("nodes", self.node_name)["spec"].get("unschedulable"):
+            raise FaultFailed(f"the node {self.node_name} is schedulable although it was cordoned")
         # Copy both collections, because the background thread changes them.
         evicted = ", ".join(name for _, name in sorted(self._evicted.copy())) or "none"
         refused = ", ".join(name for _, name in sorted(self.refused.copy())) or "none"
-        return f"{self.machine} is cordoned; evicted: {evicted}; refused at first: {refused}"
+        return f"{self.node_name} is cordoned; evicted: {evicted}; refused at first: {refused}"
 
     def revert(self, cluster: Cluster) -> None:
         """Stop evicting and uncordon the node, unless the cordon is somebody else's. This is thread-safe."""
@@ -323,15 +325,17 @@ class NodeDrained(BaseFault):
 
         def uncordon(_: Deadline) -> bool:
             if patch := self._uncordon_patch(cluster):
-                cluster.patch("nodes", self.machine, patch)
+                cluster.patch("nodes", self.node_name, patch)
             return True
 
-        wait_for_evidence(uncordon, equal_to(True), _UNCORDON_TIMEOUT_S, f"The node {self.machine} must be uncordoned")
+        wait_for_evidence(
+            uncordon, equal_to(True), _UNCORDON_TIMEOUT_S, f"The node {self.node_name} must be uncordoned"
+        )
         self._job.remove(cluster)
 
     def verify_reverted(self, cluster: Cluster, within: float) -> str:
         """Check that holdfast's cordon is gone from the node, and return a message that confirms it."""
         del within
         if self._uncordon_patch(cluster):
-            raise FaultFailed(f"the node {self.machine} is still cordoned")
-        return f"holdfast's cordon of {self.machine} is removed"
+            raise FaultFailed(f"the node {self.node_name} is still cordoned")
+        return f"holdfast's cordon of {self.node_name} is removed"

@@ -280,7 +280,7 @@ class Guards:
             raise Refusal(
                 f"Another fault is still active: {intent.kind} at {intent.target}, from run {intent.run}.",
                 "Wait until it is over, or end it now: holdfast halt",
-                ExitCode.IN_THE_WAY,
+                ExitCode.CONFLICT,
             )
         # Stepped load counts as one fault, however many steps it has.
         count = len({intent.kind if intent.kind == LOAD_FAULT_KIND else intent.name for intent in active})
@@ -288,7 +288,7 @@ class Guards:
             raise Refusal(
                 f"{count} faults are already active, and no more are allowed at once.",
                 "End some of them first.",
-                ExitCode.IN_THE_WAY,
+                ExitCode.CONFLICT,
             )
 
     def _check_janitor(self, alongside: bool) -> None:

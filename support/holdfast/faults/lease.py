@@ -187,5 +187,5 @@ def _cluster_in_use_error(lease_name: str) -> Refusal:
     return Refusal(
         f"Another run ({lease_name.removeprefix('run-')}) is using this cluster.",
         "Wait until it finishes. If it has died, the janitor cleans up after it within 30 seconds.",
-        ExitCode.IN_THE_WAY,
+        ExitCode.CONFLICT,
     )

@@ -43,7 +43,7 @@ class LoadSpikeFault(BaseFault):
     def seconds(self) -> float:
         return float(self.load.plan.seconds)
 
-    def rights(self) -> Sequence[Permission]:
+    def required_permissions(self) -> Sequence[Permission]:
         return [Permission("create", "jobs", NAMESPACE), Permission("create", "secrets", NAMESPACE)]
 
     def precheck(self, cluster: Cluster) -> str:

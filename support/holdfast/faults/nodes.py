@@ -59,7 +59,7 @@ class NodeFault(BaseFault):
     """Powers off, partitions or freezes a node for at most `seconds`; never a control plane node."""
 
     node_faults: NodeFaults
-    machine: str
+    node_name: str
     seconds: float
     failure: NodeFailure
     namespace: str = field(default="", init=False)
@@ -70,43 +70,43 @@ class NodeFault(BaseFault):
 
     @property
     def target(self) -> str:
-        return f"node {self.machine}"
+        return f"node {self.node_name}"
 
-    def rights(self) -> Sequence[Permission]:
+    def required_permissions(self) -> Sequence[Permission]:
         return [Permission("list", "nodes")]
 
     def precheck(self, cluster: Cluster) -> str:
         """Raise Refusal unless all nodes are Ready and the target is not a control plane node."""
-        require_safe_node(cluster, self.machine)
+        require_safe_node(cluster, self.node_name)
         return "powered, connected, ready"
 
     def remedies(self) -> Sequence[Remedy]:
         """Return the revert step in which the cluster provider powers on, reconnects or unfreezes the node."""
-        return [ByPlatform(self._provider_calls().end_name, self.machine)]
+        return [ByPlatform(self._provider_calls().end_name, self.node_name)]
 
     def inject(self, cluster: Cluster) -> None:
         del cluster
-        self._provider_calls().begin(self.machine, back_after=self.seconds)
+        self._provider_calls().begin(self.node_name, back_after=self.seconds)
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
         """Check that the cluster provider reports the node as failed. Kubernetes only notices that later."""
         del cluster, within
-        if self._provider_calls().is_healthy(self.machine):
-            raise FaultFailed(f"node {self.machine} is still healthy although its {self.failure} was requested")
-        return f"node {self.machine}: {self.failure} confirmed by the cluster provider"
+        if self._provider_calls().is_healthy(self.node_name):
+            raise FaultFailed(f"node {self.node_name} is still healthy although its {self.failure} was requested")
+        return f"node {self.node_name}: {self.failure} confirmed by the cluster provider"
 
     def revert(self, cluster: Cluster) -> None:
         """Power on, reconnect or unfreeze the node. This is idempotent."""
         del cluster
-        self._provider_calls().end(self.machine)
+        self._provider_calls().end(self.node_name)
 
     def verify_reverted(self, cluster: Cluster, within: float) -> str:
         """Check that the cluster provider reports the node as healthy, and wait until Kubernetes agrees."""
-        if not self._provider_calls().is_healthy(self.machine):
-            raise FaultFailed(f"node {self.machine} is still down after the fault was reverted")
-        wait_for_node_readiness(cluster, self.machine, ready=True, within=within)
-        _wait_for_failure_taints_to_clear(cluster, self.machine, within)
-        return f"node {self.machine} is back and ready"
+        if not self._provider_calls().is_healthy(self.node_name):
+            raise FaultFailed(f"node {self.node_name} is still down after the fault was reverted")
+        wait_for_node_readiness(cluster, self.node_name, ready=True, within=within)
+        _wait_for_failure_taints_to_clear(cluster, self.node_name, within)
+        return f"node {self.node_name} is back and ready"
 
     def _provider_calls(self) -> _ProviderCalls:
         """Return the provider's functions for this failure."""
@@ -167,7 +167,7 @@ class ClusterPowerOff(BaseFault):
     def target(self) -> str:
         return f"all nodes ({', '.join(self._node_names)})"
 
-    def rights(self) -> Sequence[Permission]:
+    def required_permissions(self) -> Sequence[Permission]:
         return [Permission("list", "nodes")]
 
     def precheck(self, cluster: Cluster) -> str:

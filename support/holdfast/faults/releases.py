@@ -75,7 +75,7 @@ class RolloutFault(BaseFault):
     def target(self) -> str:
         return f"{self.namespace}/{self._workload_names} ({self.description})"
 
-    def rights(self) -> Sequence[Permission]:
+    def required_permissions(self) -> Sequence[Permission]:
         leftover_kind = _REPLICA_SETS if self.workload == _DEPLOYMENTS else "pods"
         return [Permission("patch", self.workload, self.namespace), Permission("delete", leftover_kind, self.namespace)]
 

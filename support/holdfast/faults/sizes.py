@@ -140,7 +140,7 @@ class ScaledDown(BaseFault):
         quantifier = "a" if self.remaining_replicas else "every"
         return f"{quantifier} pod of {self.namespace}/{self.name}"
 
-    def rights(self) -> Sequence[Permission]:
+    def required_permissions(self) -> Sequence[Permission]:
         return [Permission("patch", self.workload, self.namespace)]
 
     def precheck(self, cluster: Cluster) -> str:

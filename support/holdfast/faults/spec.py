@@ -59,7 +59,7 @@ class BaseFault(ABC):
     def kind(self) -> str:
         return self.spec.kind
 
-    def rights(self: _Namespaced) -> Sequence[Permission]:
+    def required_permissions(self: _Namespaced) -> Sequence[Permission]:
         """Return the RBAC permissions to check before the injection. Override this if they depend on the target."""
         return [replace(permission, namespace=self.namespace) for permission in self.spec.permissions]
 

@@ -103,19 +103,19 @@ class StopMonitor:
     """Monitors the profile's stop conditions during a scenario, and reverts its faults when one trips.
 
     `note` is the marker file through which workers share a stop. It is None if no profile of the run has stop
-    conditions, and then this class does nothing. Without `conditions`, it only reacts to stops by other workers. `tell`
-    is called with a summary as soon as the faults have ended.
+    conditions, and then this class does nothing. Without `conditions`, it only reacts to stops by other workers.
+    `on_stop` is called with a summary as soon as the faults have ended.
     """
 
     def __init__(
         self,
         note: StopMarker | None = None,
         conditions: Conditions | None = None,
-        tell: Callable[[RunStop], object] = lambda _: None,
+        on_stop: Callable[[RunStop], object] = lambda _: None,
     ) -> None:
         self._marker = note
         self._conditions = conditions
-        self._on_stop = tell
+        self._on_stop = on_stop
         self._lock = threading.Lock()
         self._state = _ScenarioState()
         self._watching = False

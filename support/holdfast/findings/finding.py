@@ -63,14 +63,14 @@ class Rule:
         if self.explains is not None:
             object.__setattr__(self, "explains", _as_tuple(self.explains))
 
-    def found(self, seen: Complaint, promises: PromiseIds | None = None, *, passing: bool = False) -> Finding:
-        """Create a finding of this rule with the message `seen`, which should name the object and the setting.
+    def found(self, observation: Complaint, promises: PromiseIds | None = None, *, passing: bool = False) -> Finding:
+        """Create a finding of this rule with the message `observation`, which should name the object and the setting.
 
         `promises` overrides the rule's promises at risk. Set `passing` if the finding is transient, so that the safety
         checks wait for it to clear.
         """
         at_risk = self.promises if promises is None else _as_tuple(promises)
-        return Finding(str(seen), self.code, self, at_risk, is_transient=passing)
+        return Finding(str(observation), self.code, self, at_risk, is_transient=passing)
 
 
 @dataclass(frozen=True)

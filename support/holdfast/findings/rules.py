@@ -766,8 +766,8 @@ def check_live_pods(state: LiveWorkload) -> Iterator[Finding]:
     if outdated:
         yield OUTDATED_PODS.found(f"{state.title} has pods of an older revision: {', '.join(outdated)}", passing=True)
     for pod in state.active_pods:
-        if pod.trouble:
-            yield INCOMPLETE.found(f"{pod.name} {pod.trouble}", passing=True)
+        if pod.problem:
+            yield INCOMPLETE.found(f"{pod.name} {pod.problem}", passing=True)
 
 
 def _detect_wrong_replica_count(state: LiveWorkload) -> Iterator[Finding]:

@@ -111,7 +111,7 @@ class LivePod(Protocol):
         """The revision of the pod template from which the pod was created."""
 
     @property
-    def trouble(self) -> str:
+    def problem(self) -> str:
         """A description of why the pod is failing, such as a crash loop, or "" if it is not."""
 
 

@@ -361,7 +361,7 @@ def explain_wrong_answer(headline: str, result: ActionResult, steps: Sequence[St
     )
 
 
-def missing_value_message(sentence: str, name: str, actions: Mapping[str, Action]) -> str:
+def missing_value_message(phrase: str, name: str, actions: Mapping[str, Action]) -> str:
     """Return the error message for an action that uses the placeholder `name`, which has no value."""
     providers = " or ".join(f'"{action_name}"' for action_name, action in actions.items() if name in action.keep)
     remedy = (
@@ -369,4 +369,4 @@ def missing_value_message(sentence: str, name: str, actions: Mapping[str, Action
         if providers
         else "set it in the step's text, in a table column, or under `values`"
     )
-    return f'"{sentence}" needs {{{name}}}, which no earlier step has set: {remedy}'
+    return f'"{phrase}" needs {{{name}}}, which no earlier step has set: {remedy}'

@@ -16,14 +16,14 @@ _MUTATION = re.compile(r"\bmutation\b")
 
 def lasting_writes(journey: Script) -> list[str]:
     """Return the texts of the actions that may store something, and have no `undone_by`."""
-    sentences = []
+    phrases = []
     for step in journey.steps:
         writes = [journey.writes[index] for index in step["writes"]]
         if any(write.undo for write in writes):
             continue
         if writes or _may_store(step):
-            sentences.append(writes[0].sentence if writes else step["sentence"])
-    return list(dict.fromkeys(sentences))
+            phrases.append(writes[0].phrase if writes else step["sentence"])
+    return list(dict.fromkeys(phrases))
 
 
 def allows_lasting_writes(profile: Profile, site: Web) -> bool:
@@ -38,13 +38,13 @@ def opt_in_for(site: Web) -> str:
 
 def require_writes_are_removed(profile: Profile, site: Web, journey: Script) -> None:
     """Raise Refusal if repeating the journey would leave records on the website without an opt-in."""
-    sentences = lasting_writes(journey)
-    if not sentences or allows_lasting_writes(profile, site):
+    phrases = lasting_writes(journey)
+    if not phrases or allows_lasting_writes(profile, site):
         return
-    is_shorthand = site.write is not None and sentences[0] in site.write.actions
+    is_shorthand = site.write is not None and phrases[0] in site.write.actions
     fix = "Set `write.remove`" if is_shorthand else "Give that action an `undone_by`"
     raise unsafe_target(
-        f'The journey would repeat "{sentences[0]}" up to {profile.most_journeys:,} times at {site.hostname}, '
+        f'The journey would repeat "{phrases[0]}" up to {profile.most_journeys:,} times at {site.hostname}, '
         "and nothing removes what that writes.",
         f"{fix}. If the data may stay, or the request stores nothing, add `{opt_in_for(site)}` to the profile.",
     )

@@ -114,7 +114,5 @@ def _inconclusive_read_error(records: Records, reason: str) -> Unknown:
     """Return the error for a read-back action that cannot prove whether data was lost."""
     read_action = records.write.read[-1]["sentence"]
     headline = f'holdfast cannot verify that no data was lost: "{read_action}" {reason}.'
-    remedy = (
-        f'Send {{id}} in "{records.write.sentence}", and make "{read_action}" search for it, as in /orders?q={{id}}.'
-    )
+    remedy = f'Send {{id}} in "{records.write.phrase}", and make "{read_action}" search for it, as in /orders?q={{id}}.'
     return Unknown(Explanation(headline, remedies=[remedy]))

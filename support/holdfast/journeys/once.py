@@ -19,7 +19,7 @@ from holdfast.observer.agent.journeys.performer import ActionResult
 from holdfast.observer.leftovers import LeftoverCounter
 
 
-def perform(customer: Customer, script: Script, sentence: str) -> ActionResult:
+def perform(customer: Customer, script: Script, phrase: str) -> ActionResult:
     """Perform the script once, and register the removal of what it has created.
 
     Raises Broken for an unexpected response, and Unknown if the customer could not sign in.
@@ -38,10 +38,10 @@ def perform(customer: Customer, script: Script, sentence: str) -> ActionResult:
     if result.step < 0:
         return result
     if _is_rejected_sign_in(customer, script.steps[result.step], result.status):
-        headline = f'holdfast could not sign in to the website in the step "{sentence}".'
+        headline = f'holdfast could not sign in to the website in the step "{phrase}".'
         remedy = "Check the account, its password and this action in the profile."
         raise Unknown(replace(explain_wrong_answer(headline, result, script.steps), remedies=[remedy]))
-    raise Broken(explain_wrong_answer(f"This action failed: {sentence}.", result, script.steps))
+    raise Broken(explain_wrong_answer(f"This action failed: {phrase}.", result, script.steps))
 
 
 def _passed_steps(script: Script, result: ActionResult) -> Sequence[Step]:
@@ -93,7 +93,7 @@ def _register_removals(
         records = Records(replace(customer, values=customer.available_values), script, action)
         next_change = next_change_by_write.get(number, len(changes))
         remove = partial(_remove_record, records, SentWrite(write, started_at), leftover_counters[number], next_change)
-        customer.system.clean_up(f'remove what "{action.sentence}" has written', remove)
+        customer.system.clean_up(f'remove what "{action.phrase}" has written', remove)
 
 
 def _remove_record(records: Records, written: SentWrite, leftover_counter: LeftoverCounter, next_change: int) -> None:
@@ -104,8 +104,8 @@ def _remove_record(records: Records, written: SentWrite, leftover_counter: Lefto
     """
     keys = ReusableKeys(records)
     later_changes = records.customer.shared.changes[next_change:]
-    undo_sentence = records.write.undo[-1]["sentence"]
-    undone_keys = (keys.key_for(session) for step, session in later_changes if step["sentence"] == undo_sentence)
+    undo_text = records.write.undo[-1]["sentence"]
+    undone_keys = (keys.key_for(session) for step, session in later_changes if step["sentence"] == undo_text)
     written.undone = reads_back_by_id(records) and keys.key_for(written.session) in undone_keys
     written.may_be_hidden = bool(later_changes) and not written.undone
     for caveat in RecordRemoval(records, [written], leftover_counter).run():

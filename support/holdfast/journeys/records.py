@@ -45,7 +45,7 @@ class _FailedRemoval:
 def is_write_shorthand(customer: Customer, write: WritingAction) -> bool:
     """Return whether the action was generated from the website's `write` shorthand in the profile."""
     shorthand = customer.system.profile.site.write
-    return shorthand is not None and write.sentence in shorthand.actions
+    return shorthand is not None and write.phrase in shorthand.actions
 
 
 def describe_leftover_records(customer: Customer, write: WritingAction) -> Leftover:
@@ -58,7 +58,7 @@ def describe_leftover_records(customer: Customer, write: WritingAction) -> Lefto
         remedy = "Remove each with DELETE at the path of `write.remove` in the profile."
     else:
         remedy = f'Remove them with the requests of the action "{write.undone_by}".'
-    return Leftover(describe_website(customer.system), f'records of "{write.sentence}"', customer.shared.prefix, remedy)
+    return Leftover(describe_website(customer.system), f'records of "{write.phrase}"', customer.shared.prefix, remedy)
 
 
 @dataclass(frozen=True)
@@ -342,7 +342,7 @@ class Records:
                 remaining += 1
         if remaining:
             attach_caveat(
-                f'Up to {counted(remaining, "record")} of "{self.write.sentence}" could not be deleted, because no '
+                f'Up to {counted(remaining, "record")} of "{self.write.phrase}" could not be deleted, because no '
                 f"response with a key arrived. The {{id}} begins with {self.customer.shared.prefix}."
             )
         return resolved, remaining

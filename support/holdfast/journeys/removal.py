@@ -238,7 +238,7 @@ class RecordRemoval:
             key_range = first_key if first_key == last_key else f"{first_key} to {last_key}"
             verb = "was" if len(unverified) == 1 else "were"
             yield (
-                f'{counted(len(unverified), "record")} of "{self.records.write.sentence}" {verb} not deleted. A fault '
+                f'{counted(len(unverified), "record")} of "{self.records.write.phrase}" {verb} not deleted. A fault '
                 f"may lose a record, and a database can reuse its key, so the keys ({key_range}) may now belong to "
                 f"other users' records. {self._remedy()}"
             )

@@ -266,7 +266,7 @@ class JourneyTraffic(Traffic):
             checksum = _STORED if is_correct or count > 1 or write["outcome"] != "ok" else "otherwise"
             yield from [StoredRow(attempt.probe, attempt.seq, checksum)] * count
 
-    def probe_ingress_nodes(self, entrances: Mapping[str, str]) -> None:
+    def probe_ingress_nodes(self, ingresses: Mapping[str, str]) -> None:
         """Repeat the journey at each of these ingress addresses too."""
         assert self.customer is not None
         assert self.probe is not None
@@ -274,7 +274,7 @@ class JourneyTraffic(Traffic):
         scheme = journey["site"]["base"].partition(":")[0]
         rate = min(self.probe.rate, _INGRESS_RATE)
         probes = []
-        for number, (name, address) in enumerate(entrances.items()):
+        for number, (name, address) in enumerate(ingresses.items()):
             site = journey["site"] | {"base": f"{scheme}://{address}"}
             at_ingress = {**journey, "site": site, "steps": _with_attempt_label(journey["steps"], f"{SEQ}e{number}")}
             probes.append(JourneyProbe(f"{THROUGH}-{name}", rate, self.probe.within, at_ingress))
@@ -393,13 +393,13 @@ class _Cleanup:
         writes = [records.write for records in self.records]
         for write_index, write in enumerate(writes):
             system.clean_up(
-                f'report leftover records of "{write.sentence}"', partial(self._report_lost_sessions, write_index)
+                f'report leftover records of "{write.phrase}"', partial(self._report_lost_sessions, write_index)
             )
         for write_index, write in enumerate(writes):
             if write.undo:
-                system.clean_up(f'remove what "{write.sentence}" has written', partial(self._remove, write_index))
+                system.clean_up(f'remove what "{write.phrase}" has written', partial(self._remove, write_index))
         for write_index, write in enumerate(writes):
-            system.clean_up(f'count what "{write.sentence}" has written', partial(self._count, write_index))
+            system.clean_up(f'count what "{write.phrase}" has written', partial(self._count, write_index))
 
     def _count(self, write_index: int) -> None:
         """Update the count of leftover test data with the records that this action has written."""

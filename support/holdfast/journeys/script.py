@@ -53,7 +53,7 @@ class IdAllocator:
 class WritingAction:
     """An action that creates something, with the steps that find and remove it; either may be empty."""
 
-    sentence: str
+    phrase: str
     read: Sequence[Step]
     undo: Sequence[Step]
     sign_in: Sequence[Step] = ()  # signs in as the record's owner; set only if the script later signs out
@@ -97,8 +97,8 @@ class Script:
         if action.creates and self.id_allocator:
             writes.append(len(self.writes))
             self.writes.append(self._build_writing_action(call, values))
-        for sentence in action.steps:
-            self._expand_action(parse_action_call(self.actions, sentence), values, writes)
+        for phrase in action.steps:
+            self._expand_action(parse_action_call(self.actions, phrase), values, writes)
         if not action.steps:
             tracking = {
                 "id": record_id,
@@ -136,7 +136,7 @@ class Script:
         inputs = [(name, value) for name, value in values if name not in kept_names]
         read = self._standalone_steps(action.confirmed_by, inputs)
         undo = self._standalone_steps(action.undone_by, inputs)
-        return WritingAction(call.sentence, read, undo, undone_by=action.undone_by)
+        return WritingAction(call.phrase, read, undo, undone_by=action.undone_by)
 
     def _detect_sign_in(self, action_name: str, steps: Sequence[Step]) -> SignInCertainty:
         """Return how certain it is that an action signs in.
@@ -192,11 +192,11 @@ class Script:
         return [step | {"signed_in": is_signed_in(self.sign_in_choice, self.actions)} for step in steps]
 
 
-def parse_action_call(actions: Mapping[str, Action], sentence: str) -> ActionMatch:
+def parse_action_call(actions: Mapping[str, Action], phrase: str) -> ActionMatch:
     """Parse a text such as "orders 3 books" into an action's name and arguments. Raises Unknown if none matches."""
-    call = sentences.match_action(sentence, actions)
+    call = sentences.match_action(phrase, actions)
     if not call:
-        raise Unknown(f'the profile has no action "{sentence}"{sentences.did_you_mean(sentence, actions)}')
+        raise Unknown(f'the profile has no action "{phrase}"{sentences.did_you_mean(phrase, actions)}')
     return call
 
 
@@ -213,7 +213,7 @@ def _build_step(call: ActionMatch, action: Action, values: PlaceholderValues) ->
     if not (action.keep or action.then_send or action.basic):  # a secret alone is no proof: a payment sends one too
         signs_in = signs_in and sign_in_certainty(call.name, action, signs_in=True) != SignInCertainty.NONE
     signs_in = signs_in or bool(action.sign_in)
-    return {**_expand_secret_references(step, dict(values)), "sentence": call.sentence, "signs_in": signs_in}
+    return {**_expand_secret_references(step, dict(values)), "sentence": call.phrase, "signs_in": signs_in}
 
 
 def _sends_secret(step: Step) -> bool:

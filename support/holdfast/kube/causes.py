@@ -36,7 +36,7 @@ def explain_connection_error(error: Exception, kube_context: KubeContext, remedy
         refusal = _explain_error_status(error, server, context, remedy)
         if refusal.exit_code != ExitCode.NO_PLATFORM:
             return refusal
-        message, advice = refusal.sentence, refusal.remedy
+        message, advice = refusal.problem, refusal.remedy
     else:
         message, advice = _explain_network_error(error, server, context, through_proxy=bool(proxy))
     if proxy and proxy.source == KUBECONFIG_KEY:

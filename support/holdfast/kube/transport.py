@@ -201,7 +201,7 @@ class ApiTransport:
         try:
             return self._credential_provider.credential(refused)
         except Refusal as refusal:
-            raise ApiError(401, "not signed in", refusal.sentence) from refusal
+            raise ApiError(401, "not signed in", refusal.problem) from refusal
 
 
 def _timeout_until(deadline: Deadline) -> float:

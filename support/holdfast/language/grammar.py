@@ -22,32 +22,32 @@ class Decorator(Protocol):
 
 
 def given(
-    sentence: str, *, disruptive: bool = False, formerly: str | Sequence[str] = (), hits: HitDeclaration | None = None
+    pattern: str, *, disruptive: bool = False, formerly: str | Sequence[str] = (), hits: HitDeclaration | None = None
 ) -> Decorator:
     """Define a Given step, which describes a state in the present tense. The arguments are the same as for `when`."""
-    return _make_step_decorator(behave.given, sentence, formerly, hits, disruptive=disruptive or hits is not None)
+    return _make_step_decorator(behave.given, pattern, formerly, hits, disruptive=disruptive or hits is not None)
 
 
 def when(
-    sentence: str, *, disruptive: bool = False, formerly: str | Sequence[str] = (), hits: HitDeclaration | None = None
+    pattern: str, *, disruptive: bool = False, formerly: str | Sequence[str] = (), hits: HitDeclaration | None = None
 ) -> Decorator:
     """Define a When step, in which one actor does one thing. It records the outcome and asserts nothing.
 
-    `sentence`: the step's text, as a pattern for behave.
+    `pattern`: the step's text, as a pattern for behave.
     `disruptive`: the step injects a fault, or changes or overloads the system, so its scenario needs @disruptive.
     `hits`: the faults that it injects and their targets, or a function of the world and the step's arguments that
     returns them. This implies `disruptive`. `holdfast profile check` lists them, and a wider fault is rejected.
     `formerly`: earlier wordings, which still match but are not listed.
     """
-    return _make_step_decorator(behave.when, sentence, formerly, hits, disruptive=disruptive or hits is not None)
+    return _make_step_decorator(behave.when, pattern, formerly, hits, disruptive=disruptive or hits is not None)
 
 
-def then(sentence: str, *, formerly: str | Sequence[str] = ()) -> Decorator:
+def then(pattern: str, *, formerly: str | Sequence[str] = ()) -> Decorator:
     """Define a Then step, which asserts something that can be observed from outside the system.
 
-    `sentence` is the step's pattern. `formerly` has earlier wordings, which still match but are not listed.
+    `pattern` is the step's pattern. `formerly` has earlier wordings, which still match but are not listed.
     """
-    return _make_step_decorator(behave.then, sentence, formerly, None, disruptive=False)
+    return _make_step_decorator(behave.then, pattern, formerly, None, disruptive=False)
 
 
 def is_disruptive(step: Callable[..., object]) -> bool:

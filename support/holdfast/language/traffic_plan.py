@@ -100,8 +100,8 @@ class PlannedStep:
         """Whether the step's fault cannot be injected without traffic."""
         if self.victim is None:
             return False
-        loss, trouble = fault_words_in(self.arguments)
-        action = self.victim.losses.get(loss) or self.victim.troubles.get(trouble) or self.victim.aim
+        one_off, timed = fault_words_in(self.arguments)
+        action = self.victim.one_off_faults.get(one_off) or self.victim.timed_faults.get(timed) or self.victim.aim
         return isinstance(action, VictimAction) and action.needs_traffic
 
 

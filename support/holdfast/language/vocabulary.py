@@ -1,8 +1,8 @@
 """Registers the parameter types of the steps with behave, and loads the step files.
 
-In a pattern such as `{victim:Victim} {loss:Loss}`, most types accept a closed list of words. Each word has a meaning,
-which is what the step function receives: "the primary database" becomes a `Victim`. The lists depend on the `StepScope`
-of the run, because profiles, stores and systems all add words.
+In a pattern such as `{victim:Victim} {one_off:OneOffFault}`, most types accept a closed list of words. Each word has a
+meaning, which is what the step function receives: "the primary database" becomes a `Victim`. The lists depend on the
+`StepScope` of the run, because profiles, stores and systems all add words.
 
 Start at `load`. `_general_words` shows which module defines the words of each type.
 """
@@ -427,7 +427,7 @@ def _general_words(scope: StepScope) -> WordsByType:
         "Targets": network_policies.TARGETS,
         "Load": nodes.NODE_PREPARATIONS,
         **victim_words,
-        "Trouble": [*victim_words["Trouble"], *disturbances.cut_off_phrases([*scope.nouns, *part_names])],
+        "TimedFault": [*victim_words["TimedFault"], *disturbances.cut_off_phrases([*scope.nouns, *part_names])],
         "Moment": list(dependencies.MOMENTS),
         "Times": call_counts.TIMES,
         "Reason": list(refusals.KUBERNETES_REJECTIONS),
@@ -480,7 +480,7 @@ def _primaries(scope: StepScope) -> dict[str, inspections.LookUp]:
     stores = set(scope.stores)
     for profile in scope.profiles:
         stores.update(profile.stores)
-    return {f"the primary of the {name}": inspections.leader_of(name) for name in sorted(stores)}
+    return {f"the primary of the {name}": inspections.primary_of(name) for name in sorted(stores)}
 
 
 # Victims: the targets of faults
@@ -521,15 +521,15 @@ def _proxied_services(scope: StepScope) -> list[str]:
 
 
 def _victim_words(victims: Sequence[Victim]) -> Words:
-    """Return the step phrases for these fault targets: names, one-off faults (Loss) and lasting ones (Trouble)."""
-    losses: list[str] = []
-    troubles: list[str] = []
+    """Return the step phrases for these fault targets: names, one-off faults and timed faults."""
+    one_off_faults: list[str] = []
+    timed_faults: list[str] = []
     for victim in victims:
-        losses.extend(victim.losses)
-        troubles.extend(victim.troubles)
+        one_off_faults.extend(victim.one_off_faults)
+        timed_faults.extend(victim.timed_faults)
     by_name = {victim.name: victim for victim in victims}
     by_name |= {long: by_name[short] for long, short in _LONG_NAMES.items() if short in by_name}
-    return {"Victim": by_name, "Loss": losses, "Trouble": troubles}
+    return {"Victim": by_name, "OneOffFault": one_off_faults, "TimedFault": timed_faults}
 
 
 def shipped_actions() -> Iterator[tuple[str, object]]:

@@ -78,8 +78,8 @@ class InstalledDistribution:
         Raises `Refusal`.
         """
         if not self.paths:
-            sentence = f"The package {self.name} cannot be sent to a pod: it is editable, or has no list of its files."
-            raise Refusal(sentence, "Install it from a wheel, with pip or uv.", ExitCode.USAGE)
+            problem = f"The package {self.name} cannot be sent to a pod: it is editable, or has no list of its files."
+            raise Refusal(problem, "Install it from a wheel, with pip or uv.", ExitCode.USAGE)
         files = {}
         for path in self.paths:
             if ".dist-info/" in path:
@@ -199,22 +199,22 @@ def require_distributions(
     present, missing = resolve_dependencies(requires, pythons)
     if missing := [*dict.fromkeys(missing)]:
         if len(missing) > 1:
-            noun, problem = "packages", "lacks them"
+            noun, lack = "packages", "lacks them"
         elif other := find_distribution(canonicalize_name(missing[0].name)):
-            noun, problem = "package", f"has version {other.version}"
+            noun, lack = "package", f"has version {other.version}"
         else:
-            noun, problem = "package", "lacks it"
+            noun, lack = "package", "lacks it"
         names = ", ".join(map(str, missing))
-        sentence = f"The observer needs the {noun} {names}, and the environment that runs holdfast {problem}."
-        raise Refusal(sentence, install_instructions(missing), ExitCode.USAGE)
+        problem = f"The observer needs the {noun} {names}, and the environment that runs holdfast {lack}."
+        raise Refusal(problem, install_instructions(missing), ExitCode.USAGE)
     for distribution in present:
         if not any(SpecifierSet(distribution.python).contains(python.version, prereleases=True) for python in pythons):
-            sentence = (
+            problem = (
                 f"The package {distribution.name} {distribution.version} needs Python {distribution.python}, "
                 f"and the observer's image has {pythons[0].version}."
             )
             remedy = "Set observer.image in the profile to another image, or install a version for that Python."
-            raise Refusal(sentence, remedy, ExitCode.USAGE)
+            raise Refusal(problem, remedy, ExitCode.USAGE)
     return present
 
 

@@ -99,7 +99,7 @@ def await_ready(
         if (rollout := _read_rollout(instance, role, nodes, within)).ready:  # what needs another node will say so
             return rollout
         # This is holdfast's own workload, so no promise is broken. Nothing is cut, since there may be no report.
-        explanation = error.explanation if error.whole else explanation_of(error)
+        explanation = error.explanation if error.full_message else explanation_of(error)
         raise NotInstalled(replace(explanation, advice=look_at(f"kubectl -n {NAMESPACE} get events"))) from error
 
 

@@ -240,8 +240,8 @@ def _roll_back_install(
                 _release(instance, namespaces)
     except ApiError as removal_error:
         if isinstance(error, NotInstalled) and not isinstance(removal_error, NotFound):
-            sentence = f"{error.explanation.headline.rstrip('.')}. It could not be removed again ({removal_error})."
-            raise Refusal(sentence, "Remove it: holdfast uninstall", ExitCode.PLATFORM_FAILED) from error
+            problem = f"{error.explanation.headline.rstrip('.')}. It could not be removed again ({removal_error})."
+            raise Refusal(problem, "Remove it: holdfast uninstall", ExitCode.PLATFORM_FAILED) from error
 
 
 def _release(instance: SharedWorkload, namespaces: Collection[str]) -> None:

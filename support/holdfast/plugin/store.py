@@ -8,8 +8,9 @@ A section's `failover`, `switchover` and `has_leader` decide the tags `@needs.<n
 and `.no_leader`. Set `by_pod` if clients connect to individual pods, so that the NetworkPolicy checks do the same.
 
 If clients have several endpoints, derive the section from `EndpointsSection`, return
-`EndpointWriters.start(self, self.entry.ways, ...)` from `write`, and read the writes of all `traffic.writers` in
-`stored`. `services_for_writes` and `with_endpoints` from `holdfast.plugin.discovery` discover the endpoints.
+`EndpointWriters.start(self, self.entry.write_endpoints, ...)` from `write`, and read the writes of all
+`traffic.writers` in `stored`. `services_for_writes` and `with_endpoints` from `holdfast.plugin.discovery` discover the
+endpoints.
 
 For a queue, `write` starts only producers, and `read_beside` starts a consumer. Faults target the first entry of
 `leaderships`, so list the queue that `write` created first. Put writers that should not count for downtime in

@@ -94,7 +94,7 @@ class EndpointsSection(StoreSection):
         return next(iter(self.services), "")
 
     @property
-    def ways(self) -> list[WriteEndpoint]:
+    def write_endpoints(self) -> list[WriteEndpoint]:
         """All endpoints whose downtime is measured."""
         configured = self.writes_to or self.default_endpoint
         names = [configured] if isinstance(configured, str) else configured

@@ -27,7 +27,7 @@ _MAX_REQUESTS = 50  # of one action with all its steps
 class ActionMatch:
     """A phrase from a step, the name of the action that it matches, and the parameter values in it."""
 
-    sentence: str
+    phrase: str
     name: str
     values: Mapping[str, Any]
 
@@ -251,7 +251,7 @@ def _confirmation_errors(actions: Mapping[str, Action], name: str) -> Iterator[s
     kept: set[str] = set()
     for action in writes:
         kept.update(action.keep)
-    used = set(placeholders([reading.sentence, *(action.model_dump() for action in reads)]))
+    used = set(placeholders([reading.phrase, *(action.model_dump() for action in reads)]))
     if any(action.creates for action in reads):
         yield f"is confirmed by {reading.name!r}, but that action writes data too"
     elif not kept & used and not {"id", "uuid"} & set(placeholders([action.model_dump() for action in writes])):

@@ -56,7 +56,7 @@ class Server(WorkloadSection):
         return 0
 
     @property
-    def way_in(self) -> str:
+    def client_service(self) -> str:
         """The Service through which clients reach the primary, which may be a proxy's; empty when there is none."""
         return ""
 

@@ -33,10 +33,10 @@ def try_build(name: str, build: Callable[[], object], progress: ProgressReporter
     try:
         build()
     except Refusal as refusal:
-        if refusal.exit_code not in (ExitCode.BUILD_FAILED, ExitCode.IN_THE_WAY):
+        if refusal.exit_code not in (ExitCode.BUILD_FAILED, ExitCode.CONFLICT):
             raise
         progress.say(f"{refusal} Scenarios that need {name} are skipped.")
-        os.environ[VARIABLE] = json.dumps(_failures() | {name: refusal.sentence})
+        os.environ[VARIABLE] = json.dumps(_failures() | {name: refusal.problem})
 
 
 def build_error(name: str) -> str:

@@ -147,7 +147,7 @@ class RunRecord:
     def _lock(self, run_dir: Path) -> None:
         def refuse(holder: str) -> None:
             remedy = f"Wait until it has ended, or set {folders.RUN_DIR_VARIABLE} to another folder."
-            raise Refusal(f"{run_dir} is in use by {holder}.", remedy, ExitCode.IN_THE_WAY)
+            raise Refusal(f"{run_dir} is in use by {holder}.", remedy, ExitCode.CONFLICT)
 
         if run_dir not in self._locked:
             self._locks.enter_context(exclusive_lock(run_dir / ".lock", "another run", refuse))
@@ -226,7 +226,7 @@ def watch_project_dir() -> Iterator[Path]:
 def _watch_project_lock(latest: Path) -> AbstractContextManager[None]:
     def refuse(holder: str) -> None:
         remedy = "Wait until it has ended, or start this watch in another workspace."
-        raise Refusal(f"{latest / _WATCH_PROJECT} is in use by {holder}.", remedy, ExitCode.IN_THE_WAY)
+        raise Refusal(f"{latest / _WATCH_PROJECT} is in use by {holder}.", remedy, ExitCode.CONFLICT)
 
     return exclusive_lock(latest / ".watch.lock", "another watch", refuse)
 

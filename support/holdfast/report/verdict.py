@@ -279,15 +279,15 @@ class RunVerdict:
     def headline(self) -> str:
         """One sentence that judges what was run, such as "1 of 4 scenarios failed"."""
         if self.stop_messages:
-            trouble = "A stop condition has stopped the run"
+            problem = "A stop condition has stopped the run"
         elif any(error.name == RUN_ERROR_NAME for error in self.other_errors):
-            trouble = "The run did not end normally"
+            problem = "The run did not end normally"
         elif self.other_errors:
-            trouble = f"The run had {counted(len(self.other_errors), 'error')}"
+            problem = f"The run had {counted(len(self.other_errors), 'error')}"
         else:
             sentence = _count_scenarios(self.checks)
             return sentence[0].upper() + sentence[1:]
-        return f"{trouble}; {_count_scenarios(self.checks, is_complete=False)}"
+        return f"{problem}; {_count_scenarios(self.checks, is_complete=False)}"
 
     @property
     def coverage(self) -> str:

@@ -117,14 +117,14 @@ def open_fault_session(
     limits: Limits,
     run: str,
     *,
-    machines: bool = False,
+    has_node_faults: bool = False,
     in_worker: bool = False,
     stop: StopMonitor | None = None,
 ) -> FaultSession:
     """Prepare to inject faults: check that the target is safe, install the janitor, and acquire the run's Lease.
 
-    `machines` says whether the platform can inject node failures. Raises Refusal, with nothing changed, if faults are
-    not allowed in this cluster or namespace, or if another run is active there.
+    `has_node_faults` says whether the platform can inject node failures. Raises Refusal, with nothing changed, if
+    faults are not allowed in this cluster or namespace, or if another run is active there.
     """
     guards, lease = create_guards(cluster, profile, run), RunLease(cluster, run)
     for namespace in profile.fault_namespaces:
@@ -133,7 +133,12 @@ def open_fault_session(
     namespace = profile.cluster.namespace
     rollout_kinds = _rollout_kinds(cluster, profile, namespace)
     janitor_name = janitor.ensure(
-        cluster, profile.observer, namespace, limits.observer_ready, node_faults=machines, rollout_kinds=rollout_kinds
+        cluster,
+        profile.observer,
+        namespace,
+        limits.observer_ready,
+        node_faults=has_node_faults,
+        rollout_kinds=rollout_kinds,
     )
     for other in profile.fault_namespaces:
         if other != namespace:

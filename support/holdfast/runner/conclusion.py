@@ -216,7 +216,7 @@ def _latest_verdicts(scenarios: Mapping[str, list[str]]) -> dict[str, tuple[Prom
         try:
             verdict = read_run_verdict(results, scenarios)
         except Refusal as refusal:
-            ProgressReporter().say(f"{refusal.sentence} The catalogue leaves that run out.")
+            ProgressReporter().say(f"{refusal.problem} The catalogue leaves that run out.")
             continue
         for promise in dict.fromkeys(entry.id for entry in verdict.judged):
             if (promise_results := verdict.for_promise(promise)).state != "not checked":

@@ -316,8 +316,8 @@ def _why_member_is_unclear(reading: Reading, profile: Profile | None) -> str:
     victim = values.get("victim")
     if not (profile and isinstance(victim, Victim) and reading.is_supported()):
         return ""
-    loss, trouble = fault_words_in(values)
-    return victim.why_not_in(profile, loss or f"{trouble} for {values.get('span')}")
+    one_off, timed = fault_words_in(values)
+    return victim.why_not_in(profile, one_off or f"{timed} for {values.get('span')}")
 
 
 def _why_fault_unsupported(arguments: Mapping[str, Any]) -> str:

@@ -268,7 +268,7 @@ def finish_scenario(world: World, *, failed: bool, abort: Callable[[str], object
             _diagnose_and_clean_up(world, failed=failed)
         except Refusal as refusal:
             if refusal.exit_code == ExitCode.INTERRUPTED:
-                abort(refusal.sentence)
+                abort(refusal.problem)
             raise
 
 
@@ -368,7 +368,7 @@ def _check_and_complete_profile(
     Raises Refusal if its namespace is missing, or the account lacks permissions for scenarios with these tags.
     """
     require_testable_namespace(cluster, profile, platform)
-    inapplicable = rbac.inapplicable_groups(profile, machines=platform.node_faults is not None)
+    inapplicable = rbac.inapplicable_groups(profile, has_node_faults=platform.node_faults is not None)
     rbac.require_permissions(cluster, profile, rbac.groups_for_tags(scenario_tags, inapplicable))
     return complete_from_cluster(profile, cluster)
 
@@ -390,7 +390,7 @@ def _lazy_fault_session(
             limits,
             settings.run,
             stop=stop_monitor,
-            machines=platform.node_faults is not None,
+            has_node_faults=platform.node_faults is not None,
             in_worker=bool(settings.worker),
         )
         places = " and ".join(f'the namespace "{namespace}"' for namespace in profile.fault_namespaces)

@@ -76,19 +76,19 @@ def _group_for_tag(tag: str) -> str:
     return RESTORE_GROUP if tag.startswith("needs.") and tag.endswith(".restore") else _GROUP_BY_TAG.get(tag, "")
 
 
-def groups_for_profile(profile: Profile, *, machines: bool = True) -> list[str]:
-    """Return the permission groups that a profile's scenarios need. `machines`: whether node faults are possible."""
+def groups_for_profile(profile: Profile, *, has_node_faults: bool = True) -> list[str]:
+    """Return the permission groups that a profile's scenarios need."""
     tags: list[set[str]] = []
     for file, feature in features_that_may_run():
         if runs_for(file, profile):
             tags.extend(set(map(str, scenario.effective_tags)) for scenario in feature.walk_scenarios())
-    return groups_for_tags(tags, inapplicable_groups(profile, machines=machines))
+    return groups_for_tags(tags, inapplicable_groups(profile, has_node_faults=has_node_faults))
 
 
-def inapplicable_groups(profile: Profile, *, machines: bool) -> list[str]:
+def inapplicable_groups(profile: Profile, *, has_node_faults: bool) -> list[str]:
     """Return the permission groups that are not needed, because this platform skips their scenarios.
 
-    `machines` says whether the platform can inject node failures.
+    `has_node_faults` says whether the platform can inject node failures.
     """
     external_stores = profile.external_stores.values()
     only_external = external_stores and not (profile.entries or profile.web)
@@ -97,7 +97,7 @@ def inapplicable_groups(profile: Profile, *, machines: bool) -> list[str]:
         or any(store.fail_over or getattr(store, "restore", None) for store in external_stores),
         "drains": not only_external,
         "node_agent": not only_external,
-        "machines": machines and not only_external,
+        "machines": has_node_faults and not only_external,
         "fences": not profile.lacks.network_policies,
         "clusters": profile.own.get("clusters"),
         RESTORE_GROUP: _restore_targets(profile),

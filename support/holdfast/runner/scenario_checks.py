@@ -39,7 +39,7 @@ def find_step_mistakes(features: Sequence[Any], config: Any, step_registry: Step
         except Refusal as refusal:
             if refusal.exit_code != ExitCode.USAGE:
                 raise
-            yield refusal.sentence
+            yield refusal.problem
 
 
 def reject_untagged_faults(features: Iterable[Any], config: Any, step_registry: StepRegistry) -> None:

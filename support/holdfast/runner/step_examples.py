@@ -108,10 +108,10 @@ def _parameter_values(
             victim = words["Victim"].get(values.get("victim", ""))
             if type_name == "Part":  # workloads first: most of these steps are about them
                 choices = sorted(choices, key=lambda part: not any(part in profile.workloads for profile in profiles))
-            elif victim and type_name == "Loss":
-                choices = list(victim.losses)
-            elif victim and type_name == "Trouble":
-                choices = [*victim.troubles, *(["is cut off from the network"] if victim.aim else [])]
+            elif victim and type_name == "OneOffFault":
+                choices = list(victim.one_off_faults)
+            elif victim and type_name == "TimedFault":
+                choices = [*victim.timed_faults, *(["is cut off from the network"] if victim.aim else [])]
             elif name == "dependency" and not type_name:
                 choices = _dependencies(profiles)
             elif name == "command" and not type_name:

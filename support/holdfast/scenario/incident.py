@@ -62,7 +62,7 @@ class Incident:
 
     world: World
     traffic: Traffic
-    leader: Pod | None  # the primary before the fault; None if there is none, or the fault does not involve it
+    primary: Pod | None  # the primary before the fault; None if there is none, or the fault does not involve it
 
     # For explaining a broken promise.
     causes: Sequence[Complaint] = field(default=(), kw_only=True)  # what was already wrong before the fault
@@ -78,7 +78,7 @@ class Incident:
     given_up: bool = field(default=False, init=False)  # whether the limit was missed with no recovery in sight
     ended_early_at: float = field(default=inf, init=False)  # when holdfast ended it early
 
-    # Set by `strike`.
+    # Set by `inject`.
     injection: Injection = field(init=False)
     affected_pods: Sequence[Pod] = field(default=(), init=False)
     recovery_budget: RecoveryBudget = field(init=False)  # how long the live settings allow the recovery to take
@@ -103,19 +103,19 @@ class Incident:
 
     # The When step.
 
-    def strike(
-        self, fault: Fault, bar: RecoveryBudget = NOT_DERIVED, hit: Sequence[Pod] = (), *, alongside: bool = False
+    def inject(
+        self, fault: Fault, budget: RecoveryBudget = NOT_DERIVED, hit: Sequence[Pod] = (), *, alongside: bool = False
     ) -> Self:
         """Inject the fault while the test traffic runs, and return `self`.
 
-        `bar` is the recovery time that the platform's settings predict. `hit` lists the affected pods, by default the
-        primary. With `alongside`, the platform need not have recovered from an earlier fault.
+        `budget` is the recovery time that the platform's settings predict. `hit` lists the affected pods, by default
+        the primary. With `alongside`, the platform need not have recovered from an earlier fault.
         """
         system = self.system
         fault_injector = injector(self.world)
-        self.recovery_budget = bar
+        self.recovery_budget = budget
         self.ready_pods_before = {name: system.parts.ready_pods(name) for name in system.profile.workloads}
-        self.affected_pods = hit or ([self.leader] if self.leader else [])
+        self.affected_pods = hit or ([self.primary] if self.primary else [])
         runs = self.traffic.running_probes.own_runs
         # Check the health early only in general scenarios. A system plugin's own health check may have side
         # effects, such as closing a circuit breaker.
@@ -123,8 +123,8 @@ class Incident:
             self.traffic.fault_watch.on_recovered = fault_injector.poll_health
         self.traffic.raise_rate_for_fault()
         self.injection = fault_injector.inject(fault, runs, self.affected_pods, alongside=alongside)
-        if self.leader:
-            self.traffic.step_results.primary_by_mark[self.injection.before] = self.leader.name
+        if self.primary:
+            self.traffic.step_results.primary_by_mark[self.injection.before] = self.primary.name
         return self
 
     # The Then step.
@@ -323,21 +323,21 @@ class Incident:
         del within
         return False
 
-    def decide(self, seen: Measurement, limit: float) -> Verdict:
-        """Return the verdict on `seen`, the downtime that was measured at one endpoint."""
-        return seen.judge(limit, self.traffic.specification.min_successes)
+    def decide(self, measurement: Measurement, limit: float) -> Verdict:
+        """Return the verdict on `measurement`, the downtime that was measured at one endpoint."""
+        return measurement.judge(limit, self.traffic.specification.min_successes)
 
-    def extra_endpoints(self, ways: Sequence[MeasuredEndpoint], limit: float) -> Sequence[MeasuredEndpoint]:
+    def extra_endpoints(self, measured: Sequence[MeasuredEndpoint], limit: float) -> Sequence[MeasuredEndpoint]:
         """Return more downtime measurements to compare with `limit`. By default there are none.
 
-        Subclasses override this. `ways` has the measurements that were already taken, one for each endpoint.
+        Subclasses override this. `measured` has the measurements that were already taken, one for each endpoint.
         """
-        del ways, limit
+        del measured, limit
         return ()
 
-    def explain(self, seen: Measurement, limit: float) -> Sequence[Complaint]:
-        """Return the likely causes to show if the measured downtime `seen` exceeds the limit."""
-        del seen, limit
+    def explain(self, measurement: Measurement, limit: float) -> Sequence[Complaint]:
+        """Return the likely causes to show if the measured downtime `measurement` exceeds the limit."""
+        del measurement, limit
         return self.causes
 
     def blame_known_causes(self) -> Sequence[Complaint]:
@@ -362,11 +362,11 @@ class Incident:
 class WorkloadIncident(Incident):
     """A fault in a workload, or in the calls to it, that involves no primary."""
 
-    def explain(self, seen: Measurement, limit: float) -> Sequence[Complaint]:
+    def explain(self, measurement: Measurement, limit: float) -> Sequence[Complaint]:
         """Return likely causes of too much downtime: problems known before the fault, then the workloads'
         current ones.
         """
-        del seen, limit
+        del measurement, limit
         causes = [*self.causes, *self.blame_known_causes()]
         for workload in self.system.workloads:
             causes.extend(workload.problems(Deadline(_HEALTH_CHECK_TIMEOUT_S)))
@@ -418,7 +418,7 @@ def inject(
 
     warm_up(world)
     incident = WorkloadIncident(world, traffic, None, missing="missing after the failure", aftermath=aftermath)
-    world.incident = incident.strike(fault, hit=hit, alongside=alongside)
+    world.incident = incident.inject(fault, hit=hit, alongside=alongside)
     return incident.injection
 
 

@@ -182,11 +182,11 @@ def find_interruptions(
 
     `gaps_by_probe` has the periods that each traffic generator saw. Periods less than 5 s apart are merged.
     """
-    troubled: list[tuple[str, SuccessGap]] = []
+    bad_gaps: list[tuple[str, SuccessGap]] = []
     for probe, probe_gaps in gaps_by_probe.items():
-        troubled.extend((probe, gap) for gap in probe_gaps if gap.failure_period or gap.lower)
+        bad_gaps.extend((probe, gap) for gap in probe_gaps if gap.failure_period or gap.lower)
     interruptions: list[ServiceInterruption] = []
-    for probe, gap in sorted(troubled, key=lambda entry: entry[1].start):
+    for probe, gap in sorted(bad_gaps, key=lambda entry: entry[1].start):
         if not interruptions or gap.start - interruptions[-1].end >= STABLE_RECOVERY_S:
             interruptions.append(ServiceInterruption(gap.start, gap.end, unobserved=unobserved))
         current = interruptions[-1]

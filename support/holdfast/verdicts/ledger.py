@@ -47,7 +47,7 @@ class StoredRow:
 class LedgerVerdict:
     """The counts from comparing a scenario's writes with what one replica or queue has stored."""
 
-    place: str  # such as "the leader" or "db-2 after its return"
+    place: str  # such as "the primary" or "db-2 after its return"
     confirmed: int  # acknowledged writes
     confirmed_before: int  # of these, before the fault
     stored: int

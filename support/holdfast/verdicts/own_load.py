@@ -146,7 +146,7 @@ class _BackoffExperiment:
     had_queue: bool  # before this phase
     queue_drained_at: float  # the latest start of a request that had to wait behind those from before this phase
     final_streak: int
-    trouble_at_full_rate: float  # the share of failed or late requests since the rate was raised before this phase
+    bad_share_at_full_rate: float  # the share of failed or late requests since the rate was raised before this phase
 
     @property
     def helped(self) -> bool:
@@ -198,11 +198,9 @@ def _evaluate_phase(
         is_outage = kept_failing_s > _MAX_SHEDDING_S + longest_wait_s or not any(attempt.ok for attempt in just_before)
     had_failures = not all(attempt.ok for attempt in before_phase)
 
-    trouble_at_full_rate = 0.0
+    bad_share_at_full_rate = 0.0
     if phase.rate_raised_at is not None:
-        trouble_at_full_rate = _trouble_share(
-            _started_between(attempts, phase.rate_raised_at, phase.start), late_after_s
-        )
+        bad_share_at_full_rate = _bad_share(_started_between(attempts, phase.rate_raised_at, phase.start), late_after_s)
     return _BackoffExperiment(
         phase,
         is_outage,
@@ -212,7 +210,7 @@ def _evaluate_phase(
         had_queue=bool(late),
         queue_drained_at=phase.start + longest_wait_s,
         final_streak=streak,
-        trouble_at_full_rate=trouble_at_full_rate,
+        bad_share_at_full_rate=bad_share_at_full_rate,
     )
 
 
@@ -231,14 +229,14 @@ def _is_stall(late: Sequence[Attempt]) -> bool:
     return max(ends) - min(ends) < _MAX_STALL_SPREAD * (late[-1].start - late[0].start)
 
 
-def _trouble_share(attempts: Sequence[Attempt], late_after_s: float) -> float:
+def _bad_share(attempts: Sequence[Attempt], late_after_s: float) -> float:
     """Return the fraction of requests that failed or took over `late_after_s`, counting from the first one
     that did.
     """
-    troubled = [not attempt.ok or attempt.seconds > late_after_s for attempt in attempts]
-    if not any(troubled):
+    is_bad = [not attempt.ok or attempt.seconds > late_after_s for attempt in attempts]
+    if not any(is_bad):
         return 0.0
-    return sum(troubled) / (len(troubled) - troubled.index(True))
+    return sum(is_bad) / (len(is_bad) - is_bad.index(True))
 
 
 def _find_overloaded(attempts: Sequence[Attempt], phases: Sequence[SlowPhase]) -> Iterator[Attempt]:
@@ -255,7 +253,7 @@ def _find_overloaded(attempts: Sequence[Attempt], phases: Sequence[SlowPhase]) -
     failing = [experiment for experiment in experiments if experiment.had_failures or experiment.has_failures]
     have_failures_recurred = sum(experiment.helped for experiment in failing) > 1
     for episode, end in _episodes(attempts, experiments):
-        if not any(experiment.trouble_at_full_rate for experiment in episode):
+        if not any(experiment.bad_share_at_full_rate for experiment in episode):
             continue
         if not have_failures_recurred:  # a rollout on a busy node looks the same: delays, and one outage
             for experiment in episode:
@@ -294,8 +292,8 @@ def _proves_overload(experiments: Sequence[_BackoffExperiment]) -> bool:
     # Without a queue to explain them, failures that have stopped only once may have stopped by themselves.
     if sum(experiment.had_failures for experiment in helpful) < 2:
         helpful = [experiment for experiment in helpful if experiment.had_queue]
-    trouble_share = max((experiment.trouble_at_full_rate for experiment in helpful), default=0.0)
-    expected_failures = trouble_share * sum(experiment.final_streak for experiment in helpful)
+    bad_share = max((experiment.bad_share_at_full_rate for experiment in helpful), default=0.0)
+    expected_failures = bad_share * sum(experiment.final_streak for experiment in helpful)
     return expected_failures >= _MIN_EXPECTED_FAILURES and not any(experiment.relapsed for experiment in experiments)
 
 

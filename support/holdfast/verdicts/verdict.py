@@ -150,13 +150,13 @@ def measure(
 
     # Only the successes after both the injection and the last failure are evidence of a recovery.
     counted_from = since.latest if since else (over or fault)
-    trouble_until = max(fault, counted_from, *(outage.last_failed for outage in bounds.outages))
+    failing_until = max(fault, counted_from, *(outage.last_failed for outage in bounds.outages))
     if probe_relapses.count:
-        trouble_until = max(trouble_until, probe_relapses.last_failure_at)
+        failing_until = max(failing_until, probe_relapses.last_failure_at)
 
     evidence = MeasurementEvidence(
         confirmed_before=sum(attempt.ok and attempt.end <= fault for attempt in attempts),
-        confirmed_after=sum(attempt.ok and attempt.start >= trouble_until for attempt in attempts),
+        confirmed_after=sum(attempt.ok and attempt.start >= failing_until for attempt in attempts),
         observer_lateness=measure_lateness([attempt for attempt in attempts if not attempt.extra]),
         request_interval_s=1 / journal.lowest_rates[probe],
         interrupted=journal.end_reason if journal.interrupted else journal.doubt,

@@ -285,7 +285,7 @@ class DockerProvider:
         try:
             daemon = client.daemon()
         except Refusal as refusal:
-            return [HostPrerequisite("docker", False, refusal.sentence, refusal.remedy), tool]
+            return [HostPrerequisite("docker", False, refusal.problem, refusal.remedy), tool]
         return [
             HostPrerequisite("docker", True, f"version {daemon.version} on {daemon.architecture}"),
             tool,

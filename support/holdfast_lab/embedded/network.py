@@ -25,7 +25,7 @@ def require_free_address_range() -> None:
             raise Refusal(
                 f"Another interface on this host uses the cluster's address range: {link['ifname']} has {taken[0]}.",
                 f"Remove that interface (holdfast needs {TEST_RANGE} for itself), or use another host.",
-                ExitCode.IN_THE_WAY,
+                ExitCode.CONFLICT,
             )
 
 

@@ -152,7 +152,7 @@ class EmbeddedProvider:
             raise Refusal(
                 f"Another embedded cluster already exists on this host. Its state is in {owner.read_text()}.",
                 "Remove it first: set HOLDFAST_STATE to that folder, and run `holdfast down`.",
-                ExitCode.IN_THE_WAY,
+                ExitCode.CONFLICT,
             )
 
     def _is_ready_and_current(self, nodes: int) -> bool:
@@ -179,7 +179,7 @@ class EmbeddedProvider:
                 "The embedded cluster must be recreated, because holdfast now uses other programs or settings.",
                 "Nothing was deleted. Save what you need, delete the cluster with `holdfast down`, and repeat your "
                 "command.",
-                ExitCode.IN_THE_WAY,
+                ExitCode.CONFLICT,
             )
 
     def _require_free_names(self) -> None:
@@ -298,7 +298,7 @@ class EmbeddedProvider:
                 raise Refusal(
                     "The cache was kept, because the embedded cluster needs it.",
                     "Run `HOLDFAST_PLATFORM=embedded holdfast down --purge` to remove both.",
-                    ExitCode.IN_THE_WAY,
+                    ExitCode.CONFLICT,
                 )
             with self.steps.step("removing build results", usually_s=10):
                 self._remove_interrupted_builds()

@@ -66,7 +66,7 @@ def prepare(
             downloaded = routes.try_routes(candidates, lambda route: route.download(steps), steps)
         except Refusal as refusal:
             if not (packages.done() and all(future.done() for future in futures)):  # dpkg must not be interrupted
-                steps.say(f"{refusal.sentence} Waiting for Debian's packages before giving up.")
+                steps.say(f"{refusal.problem} Waiting for Debian's packages before giving up.")
             raise
         packages.result()
         futures[0].result()  # if the base image cannot be built, trying another route would not help

@@ -97,6 +97,6 @@ def try_routes(
     except Refusal as refusal:
         if not others or refusal.exit_code != ExitCode.BUILD_FAILED:
             raise
-        steps.say(f"{refusal.sentence} Falling back to the {others[0].name} route.")
+        steps.say(f"{refusal.problem} Falling back to the {others[0].name} route.")
         return try_routes(others, attempt, steps)
     return routes

@@ -141,7 +141,7 @@ def _examples_asleep() -> Iterator[None]:
 def _images_of_single(run: Run) -> None:
     """Load the PostgreSQL and Valkey images onto the nodes by deploying and removing the system `single`."""
     deployed = run(HOLDFAST, "up", "--with", "single")
-    assert deployed.code == ExitCode.OK, deployed.trouble
+    assert deployed.code == ExitCode.OK, deployed.problem
     run(HOLDFAST, "down", "--with", "single")
 
 

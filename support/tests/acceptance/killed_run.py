@@ -54,7 +54,7 @@ def main(kind: str, seconds: float, run: str) -> None:
     """Inject a fault of this kind, wait for half of `seconds`, then revert it and verify that it has ended."""
     cluster = Cluster.connect(state_dir() / "kubeconfig", None)
     profile = load_profile(_SHOP)
-    desk = open_fault_session(cluster, profile, Limits(), run, machines=kind.startswith("machine-"))
+    desk = open_fault_session(cluster, profile, Limits(), run, has_node_faults=kind.startswith("machine-"))
     print("open", flush=True)  # noqa: T201 (the test waits for this line)
     injection = desk.runner.inject(FAULTS[kind](seconds))
     SYSTEM_CLOCK.sleep(seconds / 2)  # leaves time to kill the run before the fault expires

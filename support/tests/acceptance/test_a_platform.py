@@ -31,13 +31,13 @@ pytestmark = pytest.mark.acceptance
 def test_the_embedded_run_of_the_readme_ends_with_a_green_smoke_and_a_report(run: Run, tmp_path) -> None:
     if (state_dir() / "kubeconfig").exists():  # examples of earlier work would take the CPU from every later test
         down = run(HOLDFAST, "down")
-        assert down.code == 0, down.trouble
+        assert down.code == 0, down.problem
     began, folders = time.time(), EmbeddedProvider().folders
     environment = without_uv(tmp_path) | {"KUBECONFIG": None}
     if shutil.which("dockerd"):  # the later tests need the embedded cluster
         environment["DOCKER_CONTEXT"] = "none"
     ran = run("bash", "-c", first_report.first_run(), env=environment)
-    assert ran.code == 0, ran.trouble
+    assert ran.code == 0, ran.problem
     assert re.search(r"All \d+ scenarios passed", ran.text), ran.text
     assert (reports_dir() / "latest" / "index.html").stat().st_mtime > began
     assert "8 of 8 tests kept" in (reports_dir() / "latest" / "index.html").read_text()
@@ -49,7 +49,7 @@ def test_the_embedded_run_of_the_readme_ends_with_a_green_smoke_and_a_report(run
 
 def test_up_brings_everything_up_whatever_an_earlier_run_left(run: Run) -> None:
     up = run(HOLDFAST, "up")
-    assert up.code == 0, up.trouble
+    assert up.code == 0, up.problem
 
 
 def test_two_ups_at_once_do_not_hurt_each_other(run: Run) -> None:
@@ -68,7 +68,7 @@ def test_status_and_kubectl_answer(run: Run) -> None:
 @pytest.mark.every_time
 def test_a_cluster_is_not_recreated_for_another_size(run: Run) -> None:
     refused = run(HOLDFAST, "up", "--nodes", "1")
-    assert refused.code == ExitCode.IN_THE_WAY, refused.trouble
+    assert refused.code == ExitCode.CONFLICT, refused.problem
     assert "The cluster has 3 nodes, and must be recreated to have 1." in refused.text
     assert "embedded: ready" in run(HOLDFAST, "status").text
 
@@ -126,6 +126,6 @@ def test_an_image_of_the_user_reaches_every_node(run: Run, tmp_path) -> None:
     store("tag", f"{PREFIX}/pause:3.10.2", name)
     store("save", "--output", tmp_path / "site.tar", name)
     loaded = run(HOLDFAST, "load", str(tmp_path / "site.tar"))
-    assert loaded.code == 0, loaded.trouble
+    assert loaded.code == 0, loaded.problem
     for node in machines.nodes:
         assert name in machines.podman.exec(node.name, ["ctr", "--namespace", "k8s.io", "images", "list"])

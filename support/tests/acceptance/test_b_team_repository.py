@@ -25,8 +25,8 @@ def test_a_team_runs_its_own_and_the_shipped_features_from_the_wheel(run: Run, t
     script = f"cd {team} && {holdfast} init && {holdfast} test --tags @smoke"
     env = without_uv(tmp_path) | {"PYTHONDONTWRITEBYTECODE": None, "HOLDFAST_PLATFORM": "embedded"}
     ran = run("bash", "-c", script, env=env)
-    assert ran.code == 0, ran.trouble
-    assert re.search(r"All [1-9]\d+ scenarios passed", ran.text), ran.trouble
+    assert ran.code == 0, ran.problem
+    assert re.search(r"All [1-9]\d+ scenarios passed", ran.text), ran.problem
     promises = json.loads((team / "reports/latest/results.json").read_text(encoding="utf-8"))["promises"]
     assert {promise["id"]: promise["verdict"] for promise in promises}["features/example.feature:6"] == "kept"
     assert "features/example.feature:6" in (team / "reports/latest/index.html").read_text(encoding="utf-8")

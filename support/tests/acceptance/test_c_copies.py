@@ -37,7 +37,7 @@ REMOVED_S = LEASE_TIMEOUT_S + 90.0
 def delivered(run: Run) -> None:
     """Deploy the set-up. It needs no teardown, because the next set-up scales it to zero."""
     up = run(HOLDFAST, "up", "--with", HOME)
-    assert up.code == 0, up.trouble
+    assert up.code == 0, up.problem
 
 
 @pytest.fixture

@@ -62,7 +62,7 @@ def cluster():
         admin.delete("namespaces", LAB)
 
 
-def strike(cluster, fault):
+def inject_and_prove(cluster, fault):
     fault.precheck(cluster)
     fault.arm(cluster, OWN_IMAGE)
     fault.inject(cluster)
@@ -72,7 +72,7 @@ def strike(cluster, fault):
 
 
 def crash(cluster, name, which=Processes.APPLICATION):
-    proof = strike(cluster, ProcessesKilled(ContainerRef(LAB, name, "c0"), [which]))
+    proof = inject_and_prove(cluster, ProcessesKilled(ContainerRef(LAB, name, "c0"), [which]))
 
     def statuses():
         return cluster.get("pods", name, LAB)["status"]["containerStatuses"]
@@ -104,6 +104,6 @@ def test_a_redis_with_snapshots_only_loses_what_it_has_confirmed(cluster):
 
 
 def test_a_pod_is_killed_with_all_its_containers_before_it_is_deleted(cluster):
-    proof = strike(cluster, PodsKilled(LAB, ["sidecar"]))
+    proof = inject_and_prove(cluster, PodsKilled(LAB, ["sidecar"]))
     assert "RLIMIT_CPU" in proof
     assert "PTRACE_O_EXITKILL" in proof

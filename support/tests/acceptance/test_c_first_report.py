@@ -52,7 +52,7 @@ def test_a_stranger_has_a_report_in_ten_minutes(run: Run, kubeconfig: Path, tmp_
     env = without_uv(tmp_path) | {"HOLDFAST_PLATFORM": "existing"}
     env["PATH"] = f"{Path(HOLDFAST).parent}{os.pathsep}{env['PATH']}"
     ran = run("bash", "-c", f"cd {team} || exit\n{way}", env=env)
-    assert ran.code == 0, ran.trouble
+    assert ran.code == 0, ran.problem
     summary = ran.text[-1000:]  # characters
     assert re.search(r"^1 scenario passed$", summary, re.MULTILINE), summary
     assert str(team / "reports/latest/index.html") in ran.text

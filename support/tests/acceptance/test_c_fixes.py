@@ -59,7 +59,7 @@ def broken(run, name: str) -> str:
         else next(variant for variant in prove.select_variants([name]) if variant[0].name in SETUPS)
     )
     up = run(HOLDFAST, "up", "--with", system.name if system else name)
-    assert up.code == ExitCode.OK, up.trouble
+    assert up.code == ExitCode.OK, up.problem
     if not sabotage:
         return name
     # A printed fix leaves the annotation with the original replica count, and the next sabotage cannot overwrite it.
@@ -73,7 +73,7 @@ def broken(run, name: str) -> str:
 @pytest.mark.parametrize(("name", "selection", "codes"), CASES, ids=[name for name, *_ in CASES])
 def test_the_printed_fix_turns_it_green(run, name, selection, codes):
     red = run(HOLDFAST, "--profile", broken(run, name), "test", *selection, env=EMBEDDED)
-    assert red.code == ExitCode.PROMISE_BROKEN, red.trouble
+    assert red.code == ExitCode.PROMISE_BROKEN, red.problem
     (advice,) = (
         explanation_in(result).advice
         for result in read_raw_results(report.newest_results())
@@ -86,6 +86,6 @@ def test_the_printed_fix_turns_it_green(run, name, selection, codes):
     assert all(change.copy for change in changes), "a fix that does not last"
     for command in (*(change.copy for change in changes), advice.prove):
         ran = run("sh", "-c", command, env={"PATH": EMBEDDED["PATH"]})
-        assert ran.code == ExitCode.OK, f"{command}\n{ran.trouble}"
+        assert ran.code == ExitCode.OK, f"{command}\n{ran.problem}"
     ran = [result["status"] for result in read_raw_results(report.newest_results()) if result["status"] != "skipped"]
     assert ran == ["passed"]

@@ -74,8 +74,8 @@ def frozen(*numbers: int, seconds: float = 45) -> Fault:
     return ProcessesFrozen([ContainerRef(LAB, f"db-{number}", "postgres") for number in numbers], [SERVER], seconds)
 
 
-def powerless(machine: str, seconds: float = 45) -> Fault:
-    return NodeFault(EmbeddedProvider().node_faults, machine, seconds, "power-off")
+def powerless(node_name: str, seconds: float = 45) -> Fault:
+    return NodeFault(EmbeddedProvider().node_faults, node_name, seconds, "power-off")
 
 
 def kept_from(way: str) -> Callable[[], Fault]:

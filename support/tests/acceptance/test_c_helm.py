@@ -131,7 +131,7 @@ def test_helm_upgrades_after_a_release_that_cannot_be_downloaded(run, site):
     assert site.runs()
     feature = str(shipped_dir() / "features/web/new_versions.feature")
     ran = run(BEHAVE, feature, "--name", "cannot be downloaded", env=site.env)
-    assert (ran.code, "1 scenario passed" in ran.text) == (0, True), ran.trouble
+    assert (ran.code, "1 scenario passed" in ran.text) == (0, True), ran.problem
     site.helm("upgrade", image=NEXT_IMAGE, replicas=3)
     assert site.runs(NEXT_IMAGE, 3)
 
@@ -141,7 +141,7 @@ def test_helm_upgrades_a_statefulset_after_both_releases(run, site):
     site.helm("install")
     assert site.runs()
     ran = run(BEHAVE, "--tags", "@WB-104", env=site.env)
-    assert (ran.code, "2 scenarios passed" in ran.text) == (0, True), ran.trouble
+    assert (ran.code, "2 scenarios passed" in ran.text) == (0, True), ran.problem
     site.helm("upgrade", image=NEXT_IMAGE, replicas=3)
     assert site.runs(NEXT_IMAGE, 3)
 

@@ -24,6 +24,6 @@ def test_the_stores_own_checkers_decide_the_verdict(run, tmp_path, settings, cod
     )
     env = {"HOLDFAST_PLATFORM": "existing", "HOLDFAST_PROFILE": str(file), "PYTHONPATH": str(TOYS)}
     ran = run(HOLDFAST, "test", "--name", "multi-primary database crashes", "--name", "primary database hangs", env=env)
-    assert ran.code == code, ran.trouble
+    assert ran.code == code, ran.problem
     assert words in ran.text
     assert "it has no leader" in ran.text

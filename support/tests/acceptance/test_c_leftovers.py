@@ -36,7 +36,7 @@ _NOTICE = re.compile(r"left by the killed run (\w+) .*: about (\d+) to (\d+) rec
 def delivered(run: Run) -> Iterator[None]:
     try:
         up = run(HOLDFAST, "up", "--with", "notes")
-        assert up.code == 0, up.trouble
+        assert up.code == 0, up.problem
         yield
     finally:
         run(HOLDFAST, "down", "--with", "notes")
@@ -79,7 +79,7 @@ def test_the_records_of_a_killed_run_are_named_until_they_are_forgotten(run: Run
     assert 20 < stored(prefix := notice[4]) <= int(notice[3])
 
     ran = run(HOLDFAST, "test", "--tags", "@WB-101", env={**notes, "HOLDFAST_RUN": following})
-    assert (ran.code, prefix in ran.text) == (0, True), ran.trouble
+    assert (ran.code, prefix in ran.text) == (0, True), ran.problem
     (folder,) = (folders.reports_dir() / "runs").glob(f"*-{following}")
     assert prefix in (folder / "summary.md").read_text()
 

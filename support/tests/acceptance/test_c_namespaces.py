@@ -133,10 +133,10 @@ def test_without_the_opt_in_nothing_hits_the_database(team: Team) -> None:
     team.allow({})
     assert not Cluster.connect(team.kubeconfig, None).allowed("delete", "pods", DATA)
     checked = team.holdfast("profile", "check")
-    assert checked.code == ExitCode.OK, checked.trouble
+    assert checked.code == ExitCode.OK, checked.problem
     assert f"In the namespace {DATA}: records." in checked.text
     ran = team.test("@WB-111 or @PG-102 or @WB-113")
-    assert ran.code == ExitCode.NOTHING_RUN, ran.trouble
+    assert ran.code == ExitCode.NOTHING_RUN, ran.problem
     assert f"faults_on: {{{DATA}/orders-db:" in ran.text
 
 
@@ -144,7 +144,7 @@ def test_cutting_the_website_off_from_the_database_needs_no_opt_in(team: Team) -
     team.allow({})
     name = "Customers are not left waiting while the database or cache of the website does not respond"
     ran = team.test("@WB-112", "--name", name)
-    assert ran.code == ExitCode.OK, ran.trouble
+    assert ran.code == ExitCode.OK, ran.problem
 
 
 def test_the_other_namespace_needs_its_own_label(team: Team) -> None:
@@ -154,7 +154,7 @@ def test_the_other_namespace_needs_its_own_label(team: Team) -> None:
         ran = team.test("@WB-111")
     finally:
         as_administrator("label", "namespace", DATA, "holdfast.dev/faults=allowed")
-    assert ran.code == ExitCode.UNSAFE_TARGET, ran.trouble
+    assert ran.code == ExitCode.UNSAFE_TARGET, ran.problem
     assert f"The namespace {DATA} has not opted in" in ran.text
 
 
@@ -162,7 +162,7 @@ def test_the_other_namespace_needs_its_own_label(team: Team) -> None:
 def test_with_both_the_promise_is_tested(team: Team, promise: str) -> None:
     team.allow(OPT_IN)
     ran = team.test(f"@{promise}")
-    assert ran.code == ExitCode.OK, ran.trouble
+    assert ran.code == ExitCode.OK, ran.problem
 
 
 def test_the_janitor_reverts_the_fault_of_a_killed_run(team: Team, tmp_path: Path) -> None:

@@ -107,14 +107,14 @@ def test_a_cordon_needs_the_opt_in_and_moves_the_neighbours_primary(run: Run, ne
     without = ["--profile", profile(tmp_path)]
     assert "allow: {cordon: ...}" in run(HOLDFAST, *without, "profile", "check", env=FOREIGN).text
     ran = run(HOLDFAST, *without, "test", "--tags", "@PG-114", env=FOREIGN)
-    assert (ran.code, "allow: {cordon: ...}" in ran.text) == (ExitCode.NOTHING_RUN, True), ran.trouble
+    assert (ran.code, "allow: {cordon: ...}" in ran.text) == (ExitCode.NOTHING_RUN, True), ran.problem
     assert (leadership(), node_patches(began)) == (before, [])
 
     consenting = ["--profile", profile(tmp_path, cordon="The neighbour is this test's own.")]
     checked = run(HOLDFAST, *consenting, "profile", "check", env=FOREIGN)
     assert f"other teams' primaries on {neighbour}: {THEIRS}/{before[0]}" in checked.text
     ran = run(HOLDFAST, *consenting, "test", "--tags", "@PG-114", env=FOREIGN)
-    assert node_patches(began), ran.trouble
+    assert node_patches(began), ran.problem
     assert within(60, lambda: leadership()[0] != before[0])
 
 
@@ -123,5 +123,5 @@ def test_the_neighbours_primary_stays_through_a_full_run(run: Run, tmp_path: Pat
     """Our primary moves from node to node meanwhile, so the audit log says that none was cordoned."""
     before, began = leadership(), datetime.now(UTC)
     ran = run(HOLDFAST, "--profile", profile(tmp_path), "test", env=FOREIGN)
-    assert "the primary database is killed without warning ... passed" in ran.text, ran.trouble
+    assert "the primary database is killed without warning ... passed" in ran.text, ran.problem
     assert (leadership(), node_patches(began)) == (before, [])

@@ -17,7 +17,7 @@ LOAD = 'python3 -c "$FETCH" | gunzip | psql --set=ON_ERROR_STOP=1'
 @pytest.fixture(scope="module")
 def _delivered(run):
     up = run(HOLDFAST, "up", "--with", "single")
-    assert up.code == 0, up.trouble
+    assert up.code == 0, up.problem
     kubectl = (HOLDFAST, "kubectl", "-n", "single")
     assert run(*kubectl, "apply", "-f", str(FILES / "archive.yaml")).code == 0
     assert run(*kubectl, "wait", "--for=condition=Ready", "pod/archive", "--timeout=300s").code == 0
@@ -47,7 +47,7 @@ def check_in(folder):
 
 def test_the_teams_job_restores_the_dump_and_both_figures_are_exported(run, tmp_path):
     ran = drill(run, tmp_path)
-    assert ran.code == 0, ran.trouble
+    assert ran.code == 0, ran.problem
     time, loss = (check_in(tmp_path)["restore"][key] for key in ("time", "loss"))
     assert 0 < time["lower_s"] < time["upper_s"] <= time["limit_s"] == 600
     assert 0 < loss["upper_s"] <= loss["limit_s"] == 300
@@ -65,7 +65,7 @@ def test_the_teams_job_restores_the_dump_and_both_figures_are_exported(run, tmp_
 )
 def test_a_restore_that_goes_wrong_ends_long_before_its_time(run, tmp_path, old, new, verdict, expected):
     ran = drill(run, tmp_path, old, new, rpo=5)
-    assert check_in(tmp_path)["verdict"] == verdict, ran.trouble
+    assert check_in(tmp_path)["verdict"] == verdict, ran.problem
     assert expected in " ".join(ran.text.split())
     assert ran.seconds < 600
 
@@ -73,6 +73,6 @@ def test_a_restore_that_goes_wrong_ends_long_before_its_time(run, tmp_path, old,
 def test_profile_check_refuses_a_live_claim(run, tmp_path):
     claim = "persistentVolumeClaim: {claimName: data-postgres-0}"
     ran = drill(run, tmp_path, "emptyDir: {}", claim, rpo=5, command="profile check")
-    assert ran.code == 2, ran.trouble
+    assert ran.code == 2, ran.problem
     for expected in ("uses the live PVC data-postgres-0", "a copy by `manifest`", "[postgres-backup-rare]"):
         assert expected in " ".join(ran.text.split())

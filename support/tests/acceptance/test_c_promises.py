@@ -36,7 +36,7 @@ SHOP = {"name": "epic", "value": "jewelry-shop"}  # results of other systems say
 def test_plain_behave_is_green(run: Run) -> None:
     assert run(HOLDFAST, "up").code == 0  # the tests before have restarted a machine: the shop is whole again
     smoke = run(BEHAVE, "--tags", "@smoke")
-    assert smoke.code == 0, smoke.trouble
+    assert smoke.code == 0, smoke.problem
     assert re.search(r"[1-9]\d* scenarios? passed, 0 failed", smoke.text), smoke.text
 
 
@@ -44,7 +44,7 @@ def test_plain_behave_is_green(run: Run) -> None:
 def test_the_cache_really_fails_over(run: Run) -> None:
     """The database does in test_c_first_report.py."""
     ran = run(BEHAVE, "--tags", "@JS-602", "--name", "its primary crashes")
-    assert ran.code == 0, ran.trouble
+    assert ran.code == 0, ran.problem
     assert "1 scenario passed, 0 failed" in ran.text
 
 

@@ -20,7 +20,7 @@ SAYS = 'echo $$ > pid; echo "the cloud has heard $1 and $CLOUD_LOGIN"'
 def _delivered(run):
     was_there = run(HOLDFAST, "kubectl", "get", "namespace", "outside").code == 0
     up = run(HOLDFAST, "up", "--with", "outside")
-    assert up.code == 0, up.trouble
+    assert up.code == 0, up.problem
     yield
     if not was_there:
         run(HOLDFAST, "down", "--with", "outside")
@@ -46,7 +46,7 @@ def in_workspace(run, folder, ending, *words, **more):
 )
 def test_a_command_without_effect_is_inconclusive_and_shows_no_secret(run, tmp_path, ending, expected):
     ran = in_workspace(run, tmp_path, ending, "test", "--tags", "@PG-115")
-    assert ran.code == 1, ran.trouble
+    assert ran.code == 1, ran.problem
     results = [json.loads(file.read_text()) for file in tmp_path.glob("reports/**/*-result.json")]
     assert [result["status"] for result in results if result["status"] != "skipped"] == [
         "broken"
@@ -63,7 +63,7 @@ def test_a_command_without_effect_is_inconclusive_and_shows_no_secret(run, tmp_p
 @pytest.mark.parametrize("command", ["profile check", "test --dry-run"])
 def test_the_owner_is_warned_and_nothing_is_run(run, tmp_path, command):
     ran = in_workspace(run, tmp_path, "exit 0", command)
-    assert ran.code == 0, ran.trouble
+    assert ran.code == 0, ran.problem
     assert "a failover of pages.outside.test with `cloud`. That affects all its users, and cannot be undone" in ran.text
     assert "sesame" not in ran.text
     assert not (tmp_path / "pid").exists()
@@ -83,6 +83,6 @@ def test_it_is_skipped_with_the_reason(run, tmp_path, request, option, more, why
         accounts.grant(roles := in_workspace(run, tmp_path, "exit 0", "rights").text)
         request.addfinalizer(lambda: accounts.withdraw(roles))
     ran = in_workspace(run, tmp_path, "exit 0", "test", "--tags", "@PG-115", option, **more)
-    assert ran.code == ExitCode.NOTHING_RUN, ran.trouble
+    assert ran.code == ExitCode.NOTHING_RUN, ran.problem
     assert why in " ".join(ran.text.split())
     assert not (tmp_path / "pid").exists()

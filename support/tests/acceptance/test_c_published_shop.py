@@ -59,7 +59,7 @@ def test_the_examples_extra_api_and_grants_are_disabled(run: Run) -> None:
 def test_shops_made_by_a_command_sell_also_while_the_database_fails_over(run: Run) -> None:
     kept = {"JS-202", "JS-204", "JS-206", "JS-301", "JS-352", "JS-354", "JS-507"}
     ran, passed = passing(run, PUBLISHED, " or ".join(f"@{promise}" for promise in (*kept, "JS-304")))
-    assert ran.code == 0, ran.trouble
+    assert ran.code == 0, ran.problem
     assert kept <= passed
     assert "JS-304" not in passed
     assert "(profile key own.platform_api)" in ran.text
@@ -85,6 +85,6 @@ def test_existing_shops_serve_one_scenario_after_the_other(run: Run, tmp_path: P
         ran, passed = passing(run, file, " or ".join(f"@{promise}" for promise in (*kept, "JS-207")))
     finally:
         in_the_shop("delete", "secret", "tests")
-    assert ran.code == 0, ran.trouble
+    assert ran.code == 0, ran.problem
     assert kept <= passed
     assert "needs a new shop" in ran.text

@@ -66,7 +66,7 @@ def _archive() -> Files:
 @pytest.fixture(scope="module")
 def drilled(run) -> Drilled:
     up = run(HOLDFAST, "up", "--system", SHOP)
-    assert up.code == ExitCode.OK, up.trouble
+    assert up.code == ExitCode.OK, up.problem
     cluster, leader = administrator(), leader_of_database(run)
 
     def ask(query: str) -> list[list[str]]:
@@ -83,7 +83,7 @@ def drilled(run) -> Drilled:
         within(LONGEST_S, lambda: drill.done() or bool(cluster.list("pods", COPIES)))
         writes = ask(WRITES)  # the writer has stopped, and its rows go with the copy
     ran = drill.result()
-    assert ran.code == ExitCode.OK, ran.trouble
+    assert ran.code == ExitCode.OK, ran.problem
     archive, after = (files, _archive()), ask(DIGESTS)
     written = [float(at) for _, at in writes]
     return Drilled(

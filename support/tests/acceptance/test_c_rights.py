@@ -47,7 +47,7 @@ def test_scenarios_without_faults_need_only_the_look_permissions(run: Run, roles
     accounts.grant(run(HOLDFAST, "rights", "look").text)
     try:
         ran = run(BEHAVE, "--tags", "@smoke or @JS-207", env={"HOLDFAST_KUBECONFIG": str(config)})
-        assert ran.code == 0, ran.trouble
+        assert ran.code == 0, ran.problem
         assert_refused(
             run(BEHAVE, "--tags", "@JS-1152", env={"HOLDFAST_KUBECONFIG": str(config)}), ExitCode.MISSING_RIGHT
         )
@@ -71,7 +71,7 @@ def test_an_in_cluster_run_has_enough_permissions_and_survives_losing_its_pod(ru
         for pod in cluster.list("pods", "holdfast", selector):
             cluster.delete("pods", pod["metadata"]["name"], "holdfast")
         ran = running.result()
-    assert ran.code == 0, ran.trouble
+    assert ran.code == 0, ran.problem
     assert "was lost" in ran.text
     written = scenarios_by_promise()
     assert [result.status for result in results()] == ["passed"] * len(written["JS-1152"] + written["JS-903"])

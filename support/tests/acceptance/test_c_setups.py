@@ -27,7 +27,7 @@ Outside = Callable[[str], tuple[CommandOutcome, RunVerdict]]
 def delivered(run: Run) -> Iterator[None]:
     try:
         up = run(HOLDFAST, "up", "--with", "patroni", "sentinel")
-        assert up.code == 0, up.trouble
+        assert up.code == 0, up.problem
         yield
     finally:
         run(HOLDFAST, "down", "--with", "patroni", "sentinel")
@@ -100,7 +100,7 @@ def test_a_crash_finds_the_writes_that_asynchronous_commits_lose(run: Run) -> No
     def change(setting: str) -> None:
         psql = ["psql", "--host=/run/postgresql", "--username=postgres", "-c", f"ALTER DATABASE postgres {setting}"]
         result = run(HOLDFAST, "kubectl", "-n", "databases", "exec", "service/orders-db", "--", *psql)
-        assert result.code == 0, result.trouble
+        assert result.code == 0, result.problem
 
     assert run(HOLDFAST, "up", "--with", "patroni").code == 0
     change("SET synchronous_commit = off")

@@ -62,7 +62,7 @@ def delivered(run: Run) -> Iterator[None]:
         return
     try:
         up = run(HOLDFAST, "up", "--with", "patroni")
-        assert up.code == 0, up.trouble
+        assert up.code == 0, up.problem
         yield
     finally:
         run(HOLDFAST, "down", "--with", "patroni")

@@ -46,7 +46,7 @@ def _embedded(monkeypatch):
 @contextmanager
 def set_up(run, folder, name):
     delivered = run(HOLDFAST, "up", "--with", name)
-    assert delivered.code == 0, delivered.trouble
+    assert delivered.code == 0, delivered.problem
     try:
         yield Trial(run, folder, yaml.safe_load(file_of(name).read_text()))
     finally:

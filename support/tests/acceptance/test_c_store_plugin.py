@@ -13,7 +13,7 @@ ETCD = {"HOLDFAST_PROFILE": "etcd"}
 def _delivered(run):
     try:
         up = run(HOLDFAST, "up", "--with", "etcd")
-        assert up.code == 0, up.trouble
+        assert up.code == 0, up.problem
         yield
     finally:
         run(HOLDFAST, "down", "--with", "etcd")
@@ -22,7 +22,7 @@ def _delivered(run):
 @pytest.mark.every_time
 def test_it_fails_over(run):
     ran = run(BEHAVE, "--name", "the primary database crashes", env=ETCD)
-    assert ran.code == 0, ran.trouble
+    assert ran.code == 0, ran.problem
     assert "1 scenario passed, 0 failed" in ran.text
 
 
@@ -56,17 +56,17 @@ def test_shipped_checks_judge_the_fault_of_a_teams_step(run, tmp_path):
         (tmp_path / name).parent.mkdir(exist_ok=True)
         (tmp_path / name).write_text(text)
     ran = run("bash", "-c", f"cd {tmp_path} && {HOLDFAST} test features")
-    assert ran.code == 0, ran.trouble
+    assert ran.code == 0, ran.problem
     assert "| Downtime |" in (tmp_path / "reports/latest/summary.md").read_text()
 
 
 def test_it_keeps_every_promise(run):
     ran = run(HOLDFAST, "test", env=ETCD)
-    assert ran.code == 0, ran.trouble
+    assert ran.code == 0, ran.problem
     assert "all 8 scenarios passed" in ran.text.lower()
 
 
 @pytest.mark.changes("registries/*")
 def test_its_sabotage_is_caught(run):
     ran = run(HOLDFAST, "prove", "DB-S-01")
-    assert ran.code == 0, ran.trouble
+    assert ran.code == 0, ran.problem

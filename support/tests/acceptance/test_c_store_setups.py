@@ -20,7 +20,7 @@ KEPT = {
 def setup(run, request):
     try:
         up = run(HOLDFAST, "up", "--with", request.param)
-        assert up.code == 0, up.trouble
+        assert up.code == 0, up.problem
         yield request.param
     finally:
         run(HOLDFAST, "down", "--with", request.param)
@@ -29,9 +29,9 @@ def setup(run, request):
 @pytest.mark.parametrize("setup", KEPT, indirect=True)
 def test_it_keeps_its_promises(run, setup, tmp_path):
     checked = run(HOLDFAST, "--profile", setup, "profile", "check")
-    assert (checked.code, "Connection tests, from" in checked.text) == (0, True), checked.trouble
+    assert (checked.code, "Connection tests, from" in checked.text) == (0, True), checked.problem
     ran = run(BEHAVE, env={"HOLDFAST_PROFILE": setup, "HOLDFAST_RUN_DIR": str(tmp_path)})
-    assert ran.code == 0, ran.trouble
+    assert ran.code == 0, ran.problem
     assert {promise.id for promise in read_run_verdict(tmp_path / "results").judged if promise.state == "kept"} >= KEPT[
         setup
     ], ran.text
@@ -42,4 +42,4 @@ def test_it_keeps_its_promises(run, setup, tmp_path):
 )
 def test_its_sabotages_are_caught(run, setup):
     ran = run(HOLDFAST, "prove", setup)
-    assert ran.code == 0, ran.trouble
+    assert ran.code == 0, ran.problem

@@ -22,6 +22,6 @@ def test_the_tutorial_leads_from_an_install_to_a_fixed_failover(run, tmp_path):
     unset = {"KUBECONFIG": None, "HOLDFAST_PLATFORM": None, "VIRTUAL_ENV": None}
     for step in tutorial.steps(tmp_path):
         ran = run("bash", "-c", step.script, env=unset)
-        assert ran.code == step.expected_exit_code, f"{step.command}\n{ran.trouble}"
+        assert ran.code == step.expected_exit_code, f"{step.command}\n{ran.problem}"
         assert lines_not_printed(step.expected_output, ran.text) == [], f"{step.command}\n{ran.text}"
     assert "1 scenario passed" in (tmp_path / "notes-tests/reports/latest/index.html").read_text()

@@ -39,7 +39,7 @@ redis:
 def delivered(run: Run) -> Iterator[None]:
     try:
         up = run(HOLDFAST, "up", "--with", "sentinel")
-        assert up.code == 0, up.trouble
+        assert up.code == 0, up.problem
         yield
     finally:
         run(HOLDFAST, "down", "--with", "sentinel")
@@ -88,7 +88,7 @@ def test_the_slower_endpoint_decides_and_each_is_named(run: Run, tmp_path: Path)
         assert (checked.code, "through the Service front, which is not measured" in checked.text) == (0, True)
         killed = ("test", "--name", "when its primary is killed")
         ran = run(HOLDFAST, "--profile", str(both), *killed, env={"HOLDFAST_RUN_DIR": str(tmp_path / "run")})
-    assert ran.code == ExitCode.PROMISE_BROKEN, ran.trouble
+    assert ran.code == ExitCode.PROMISE_BROKEN, ran.problem
     assert "again in time: through the Service front: down for" in ran.text
     outages = {
         failure.outage.who: failure.outage

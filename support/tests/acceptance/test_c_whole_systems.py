@@ -92,7 +92,7 @@ def _all_systems(run: Run, platform: ClusterProvider, request: pytest.FixtureReq
     room_is_needed = any(not test.get_closest_marker("around") for test in later)
     try:
         up = run(HOLDFAST, "up", "--system", "all")
-        assert up.code == 0, up.trouble
+        assert up.code == 0, up.problem
         yield
     finally:  # the other tests need the whole machine for the shop
         others = set(systems.system_names()) - {"jewelry-shop"} if room_is_needed else ()
@@ -105,7 +105,7 @@ def _all_systems(run: Run, platform: ClusterProvider, request: pytest.FixtureReq
 def test_the_quick_checks_of_all_systems_are_green_together(run: Run) -> None:
     # At rest the five take more than one slow core. Beside a second scenario, svetu misses its own 500 ms.
     smoke = run(HOLDFAST, "test", "--tags", "@smoke", "--jobs", "1")
-    assert smoke.code == 0, smoke.trouble
+    assert smoke.code == 0, smoke.problem
     for name in systems.system_names():
         pattern = rf"^{name}: (all \d+ scenarios|1 scenario) passed"
         assert re.search(pattern, smoke.text, re.MULTILINE), smoke.text
@@ -119,7 +119,7 @@ def test_the_quick_checks_of_all_systems_are_green_together(run: Run) -> None:
 def test_a_run_gets_the_optional_program_that_it_needs(run: Run, profile: str, selection: str) -> None:
     """Under plain behave, too. A program that cannot be had is a skip there, and red here."""
     ran = run(BEHAVE, "--tags", selection, env={"HOLDFAST_PROFILE": profile})
-    assert ran.code == 0, ran.trouble
+    assert ran.code == 0, ran.problem
     assert f"Skipped {selection[1:]}" not in ran.text
 
 
@@ -135,5 +135,5 @@ def test_a_run_gets_the_optional_program_that_it_needs(run: Run, profile: str, s
 )
 def test_a_system_keeps_its_promises(run: Run, profile: str, selection: str) -> None:
     ran = run(HOLDFAST, "test", "--profile", profile, "--tags", selection)
-    assert ran.code == 0, ran.trouble
+    assert ran.code == 0, ran.problem
     assert re.search(r"^(All \d+ scenarios|1 scenario) passed", ran.text, re.MULTILINE), ran.text

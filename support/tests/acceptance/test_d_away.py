@@ -37,13 +37,13 @@ def test_after_a_power_cut_up_brings_everything_back_with_its_data(run: Run, tmp
                 os.kill(int(process.name), signal.SIGKILL)
     assert within(20, lambda: not EmbeddedProvider()._containers().running())  # seconds until the kernel has ended all
     up = run(HOLDFAST, "up")
-    assert up.code == 0, up.trouble
+    assert up.code == 0, up.problem
     assert ask_database(run, _READ) == "1"
     # What ended with its machine is not called a failure, not even by somebody who may only look.
     accounts.grant(run(HOLDFAST, "rights", "look").text)
     looking = {"HOLDFAST_KUBECONFIG": str(accounts.kubeconfig_of("holdfast:suite", tmp_path))}
     quiet = run(BEHAVE, "--tags", "@JS-102", env=looking)
-    assert quiet.code == 0, quiet.trouble
+    assert quiet.code == 0, quiet.problem
 
 
 def _traces() -> dict[str, str]:
@@ -87,10 +87,10 @@ def test_without_a_conda_client_the_cluster_is_compiled_and_the_systems_hold_und
     without = {"PATH": str(tmp_path), "HOLDFAST_ROUTE": "compiled" if cached else None}
     assert run(HOLDFAST, "down").code == 0
     up = run(HOLDFAST, "up", "--system", "all", env=without)
-    assert up.code == 0, up.trouble
+    assert up.code == 0, up.problem
     assert cached or up.text.count("Kubernetes is compiled from source") == 1
     smoke = run(HOLDFAST, "test", "--tags", "@smoke")
-    assert smoke.code == 0, smoke.trouble
+    assert smoke.code == 0, smoke.problem
     assert "ready (compiled route)" in run(HOLDFAST, "status").text, "the cluster keeps its route"
 
 
@@ -106,7 +106,7 @@ def test_down_leaves_nothing(run: Run) -> None:
     built = sorted(buildah("images", "--quiet").split())
     buildah("mount", buildah("from", "scratch"))  # as a killed build leaves it
     down = run(HOLDFAST, "down")
-    assert down.code == 0, down.trouble
+    assert down.code == 0, down.problem
     left = _traces()
     assert not buildah("containers", "--quiet")
     assert sorted(buildah("images", "--quiet").split()) == built

@@ -57,11 +57,11 @@ def test_a_long_line_is_truncated_and_the_full_message_is_kept() -> None:
     error = broken(*complaints)
     assert shown(*complaints) == [*complaints[:9], TRUNCATION_NOTE]
     assert len(str(error).splitlines()[1]) < 375
-    assert "; ".join(complaints) in error.whole
+    assert "; ".join(complaints) in error.full_message
     assert str(Broken(str(error))) == str(error)
     passed_on = Unknown(str(error))
     passed_on.__cause__ = error
-    assert full_messages_of(passed_on) == error.whole
+    assert full_messages_of(passed_on) == error.full_message
     assert full_messages_of(broken("one complaint")) == ""
 
 

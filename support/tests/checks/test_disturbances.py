@@ -325,7 +325,7 @@ def test_the_traffic_of_a_drain_comes_from_another_node(scenario: Any, cloud: Cl
     world = drainable(scenario)
     world.suite.observer = Lazy(lambda: world.installation.observer)
     (machine,) = maintenance.victims([])
-    maintenance.avoid_drained_observers(world, machine.losses["is drained"].hits)
+    maintenance.avoid_drained_observers(world, machine.one_off_faults["is drained"].hits)
     assert world.suite.observer().avoided == ["two"]
     maintenance.avoid_drained_observers(world, [Hit(means.DELETE, Whom.ONE, website)])
     assert not world.suite.observer().avoided

@@ -159,7 +159,7 @@ AGREED = {"sales": "", "lines": "sales"}
 def test_a_database_must_have_its_tables_and_constraints(rows: Any, lost: int, words: str) -> None:
     told = [{"name": name, "orphans": key, "others": 1, "open": name == "secrets"} for name, key in rows.items()]
     sql = fake(ask=lambda *_: told, value=lambda *_: lost)
-    database: Any = fake(name="orders", entry=fake(tables=AGREED), leader_address="x", sql=sql)
+    database: Any = fake(name="orders", entry=fake(tables=AGREED), primary_address="x", sql=sql)
     assert "; ".join(tables.differences(database)) == words
 
 

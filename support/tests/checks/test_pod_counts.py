@@ -23,7 +23,7 @@ from support.tests.controls.world import ControlWorld
 
 NOW = 1000.0
 CLUSTER_NOW = datetime(2025, 1, 1, tzinfo=UTC)
-POD = Pod("web-0", "uid-0", "", "one", ready=True, revision="", labels={}, restarts=0, leaving=False, trouble="")
+POD = Pod("web-0", "uid-0", "", "one", ready=True, revision="", labels={}, restarts=0, leaving=False, problem="")
 CRASH = PodsCrashed([ProcessesKilled(ContainerRef("shop", POD.name, "web", 80), [])])
 
 
@@ -65,7 +65,7 @@ def test_a_crashed_pod_must_be_back_in_time(checked_after: int, ready_after: int
 
 
 def test_a_pod_on_a_lost_node_does_not_count() -> None:
-    world = world_after(InjectedFault(mock.Mock(NodeFault, machine=POD.node), []), POD)
+    world = world_after(InjectedFault(mock.Mock(NodeFault, node_name=POD.node), []), POD)
     assert lost_pods.lost_pods(world, [POD, replace(POD, node="two")]) == [POD]
 
 

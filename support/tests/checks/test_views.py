@@ -15,7 +15,7 @@ from holdfast.scenario.platform.installation import ClientTimeouts
 from holdfast.scenario.platform.services import ServiceEndpoint, ServiceState, have_ready_endpoints
 from holdfast.scenario.platform.workloads import Pod, WorkloadReader, WorkloadState, have_all_pods_ready, read_pod
 from holdfast.stores.postgres.settings import failover_settings
-from holdfast.stores.postgres.view import ClusterView, PostgresMember, agrees_on_one_leader
+from holdfast.stores.postgres.view import ClusterView, PostgresMember, agrees_on_one_primary
 from holdfast.stores.redis.view import CacheView, RedisServerState, SentinelView, agrees_on_one_master
 from support.tests.explained import texts
 from support.tests.fakes.shop_profile import SHOP
@@ -31,7 +31,7 @@ PART_CASES: list[tuple[dict[str, Any], str]] = [
     ({"pods": [replace(POD, revision="r0")]}, "pods of an older revision: db-0"),
     ({"pods": [POD, replace(POD, uid="u1")]}, "has 2 replicas instead of 1"),
     ({"exact": False, "desired": 2}, "has 1 of the 2 replicas it is set to"),
-    ({"pods": [replace(POD, ready=False, trouble="cannot start: x")]}, "db-0 cannot start: x"),
+    ({"pods": [replace(POD, ready=False, problem="cannot start: x")]}, "db-0 cannot start: x"),
 ]
 
 
@@ -76,7 +76,7 @@ def body(name: str, **status: Any) -> Json:
 def test_a_pod_is_read() -> None:
     waiting = {"state": {"waiting": {"reason": "CrashLoopBackOff", "message": "again"}}, "restartCount": 3}
     pod = read_pod(body("a", containerStatuses=[waiting]))
-    assert (pod.ready, pod.restarts, pod.revision, pod.trouble) == (
+    assert (pod.ready, pod.restarts, pod.revision, pod.problem) == (
         True,
         3,
         "h2",
@@ -87,7 +87,7 @@ def test_a_pod_is_read() -> None:
     back = {"state": {"running": {}}, "lastState": killed, "restartCount": 1}
     assert read_pod(body("c", containerStatuses=[back])).last_end == "Error, exit code 137, at 2026-01-02T03:04:05Z"
     unplaced = {"type": "PodScheduled", "status": "False", "message": "0/3 nodes"}
-    assert read_pod(body("b", conditions=[unplaced])).trouble == "cannot be scheduled: 0/3 nodes"
+    assert read_pod(body("b", conditions=[unplaced])).problem == "cannot be scheduled: 0/3 nodes"
 
 
 class FakeCluster:
@@ -208,7 +208,7 @@ DATABASE_CASES: list[tuple[Callable[[], ClusterView], str]] = [
         lambda: replace(DATABASE, primary_ip="", write_addresses=["10.0.0.0", "10.0.0.2"]),
         "the address for writes leads to a replica, too: db-2",
     ),
-    (lambda: replace(DATABASE, record_leader="db-2"), "the leader record names db-2"),
+    (lambda: replace(DATABASE, recorded_primary="db-2"), "the leader record names db-2"),
     (lambda: with_member(1, label="master"), "2 members are labelled leader: db-0, db-1"),
     (lambda: with_member(2, in_recovery=False), "should accept writes, but these do: db-0, db-2"),
     (lambda: with_member(2, error="does not answer"), "db-2 does not answer"),
@@ -222,19 +222,19 @@ DATABASE_CASES: list[tuple[Callable[[], ClusterView], str]] = [
         "no synchronous replica (synchronous_mode is false)",
     ),
     (lambda: replace(DATABASE, unsafe_durability=["a write is confirmed before"]), "a write is confirmed before"),
-    (lambda: replace(DATABASE, sync_follower="db-2"), "lists db-2 as synchronous, but the primary lists db-1"),
+    (lambda: replace(DATABASE, synchronous_replicas="db-2"), "lists db-2 as synchronous, but the primary lists db-1"),
 ]
 
 
 def test_database_members_that_agree_are_accepted() -> None:
-    assert agrees_on_one_leader(2).matches(DATABASE), mismatch(agrees_on_one_leader(2), DATABASE)
+    assert agrees_on_one_primary(2).matches(DATABASE), mismatch(agrees_on_one_primary(2), DATABASE)
     assert DATABASE.timeline == 4
 
 
 @pytest.mark.parametrize(("view", "words"), DATABASE_CASES)
 def test_database_members_that_disagree_are_reported(view: Callable[[], ClusterView], words: str) -> None:
-    assert not agrees_on_one_leader(2).matches(view())
-    assert words in mismatch(agrees_on_one_leader(2), view())
+    assert not agrees_on_one_primary(2).matches(view())
+    assert words in mismatch(agrees_on_one_primary(2), view())
 
 
 def server(number: int, role: str, **others: Any) -> RedisServerState:

@@ -112,7 +112,7 @@ def test_an_old_pod_that_does_not_serve_is_reported(seen: rollout.Rollout) -> No
 
 def test_a_replacement_that_cannot_start_is_reported_with_its_cause() -> None:
     trouble = "cannot start: key app-password missing in Secret postgres-secrets"
-    seen = replace(ROLLOUT, pods=[POD, replace(OTHER, uid="new", trouble=trouble)])
+    seen = replace(ROLLOUT, pods=[POD, replace(OTHER, uid="new", problem=trouble)])
     assert rollout._new_pod_problems(RELEASE, seen) == [f"replacement pod {trouble}"]
 
 

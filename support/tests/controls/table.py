@@ -61,7 +61,7 @@ CONTROLS: dict[str, Control] = {
     **table_svetu.CONTROLS,
     "parked basket": case("basket", "baskets.find_on_primary", index=1),
     "copies of a sale": case("copies", "selling.find_sale_on_replicas"),
-    "followers": case("read-only followers", "replica_checks.try_to_write_to_followers"),
+    "followers": case("read-only followers", "replica_checks.try_to_write_to_replicas"),
     "instances that follow": case("following", "reconnection.measure_reconnections"),
     "service of the instances": case("taken out", "served.find_pods_out_of_service"),
 }

@@ -48,7 +48,7 @@ def succession(by: str = "db-1", *, planned: bool = False) -> PostgresFailover:
 def led_by_next(timeline: int) -> ClusterView:
     """Return a view in which db-1 is the primary on this timeline."""
     members = [replace(member, reported_primaries=["db-1"], timeline=timeline) for member in DATABASE.members]
-    return replace(DATABASE, members=members, record_leader="db-1", primary_ip=_SYNCHRONOUS.ip)
+    return replace(DATABASE, members=members, recorded_primary="db-1", primary_ip=_SYNCHRONOUS.ip)
 
 
 _HISTORY: dict[str, Any] = {"installation.database.history": [[4, 0, "no recovery target", "2026-01-01", "db-1"]]}
@@ -82,7 +82,7 @@ def single(where: str, well: Any, broken: Any) -> Control:
 
 # ---------------------------------------------------------------- complete again
 
-_WITHOUT_SYNCHRONOUS = replace(DATABASE, sync_follower="", replication=replication(sync_state="async"))
+_WITHOUT_SYNCHRONOUS = replace(DATABASE, synchronous_replicas="", replication=replication(sync_state="async"))
 _ALONE = Divergence("db-0", "l", 10)
 _MINE: Sequence[Any] = (_ALONE,)
 # The first server is back as a follower of the second one, whom all watchers name.

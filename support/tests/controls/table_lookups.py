@@ -35,7 +35,7 @@ from support.tests.checks.test_views import ADDRESS, CACHE, DATABASE, replicatio
 from support.tests.controls.control import Control, fake, looked_at, thing
 from support.tests.fakes.shop_profile import SHOP
 
-_ENTRY = fake(min_pods=3, failover=True, copies=True, sentinel=True, way_in="")
+_ENTRY = fake(min_pods=3, failover=True, copies=True, sentinel=True, client_service="")
 _WITH_PODS = fake(has_pods=True)
 _SERVERS: dict[str, Any] = {"entry": _ENTRY, "roles_affect_health": True, "_expected_sentinels": 3}
 

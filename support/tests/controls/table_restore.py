@@ -28,7 +28,7 @@ def _pinned(took: float = 20, has: int = 90) -> StartedRestore:
     drill = fake(
         restore=fake(rto_s=60, rpo_s=60),
         cycle=LossWindow(30, rules.RARE_WAL.found("archive_timeout is 30 s")),
-        database=fake(sql=sql, leader_address="live", entry=fake(tables={})),
+        database=fake(sql=sql, primary_address="live", entry=fake(tables={})),
         world=fake(traffic=fake(attempts=lambda _: _WRITES, ledger="ledger")),
         live_tables={},
         reader=lambda _: sql,

@@ -159,7 +159,7 @@ class ControlWorld:
             self.traffic = thing
         elif isinstance(thing, InspectedPrimary | InspectedMembers):
             self.things.put(thing)
-            for look_up in ("inspections.leader_of", "inspections.servers_of"):  # for a step that names the store
+            for look_up in ("inspections.primary_of", "inspections.servers_of"):  # for a step that names the store
                 self._place(look_up, lambda _: thing)
         else:
             self.things.put(thing)

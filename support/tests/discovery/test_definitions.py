@@ -60,7 +60,7 @@ def test_a_new_fix_is_pasteable_only_once_it_is_recorded(monkeypatch):
 )
 def test_promises_may_be_tuples_or_strings(explains, expected):
     rule = Rule("code", "Fix it.", Stops.PRIMARY, explains)
-    for finding in (rule.found("text", ("A", "B")), rule.found(seen="text", promises="A, B")):
+    for finding in (rule.found("text", ("A", "B")), rule.found(observation="text", promises="A, B")):
         assert (finding.text, finding.promises, finding.explains) == ("text", ("A", "B"), expected)
 
 

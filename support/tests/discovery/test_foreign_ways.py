@@ -16,7 +16,7 @@ MEMBERS = "    server a 192.0.2.1:5432 check\n    server b 192.0.2.2:5432 check"
 
 def named(documents: list[Any], folder: Path) -> dict[str, list[str]]:
     return {
-        name: [endpoint.word for endpoint in store.ways]
+        name: [endpoint.word for endpoint in store.write_endpoints]
         for name, store in DiscoveryRun(documents, folder).profile.stores.items()
     }
 

@@ -127,7 +127,7 @@ def test_a_statefulset_for_each_member(tried: Try) -> None:
 def test_a_redis_that_an_operator_fails_over(tried: Try) -> None:
     found = tried("dragonfly-operator")
     cache = found.profile.redis["df"]
-    assert (cache.failover_by, cache.password, cache.way_in) == ("the Dragonfly operator", "df/password", "df")
+    assert (cache.failover_by, cache.password, cache.client_service) == ("the Dragonfly operator", "df/password", "df")
     assert "no automatic failover" not in found.output
     assert "RD-102" in found.would_run
 
@@ -141,7 +141,7 @@ def test_redis_with_a_configuration_that_an_init_container_writes(tried: Try) ->
     found = tried("redis-ha-announce")
     (cache,) = found.profile.redis.values()
     assert cache.sentinel
-    assert (cache.password, cache.sentinel.master, cache.way_in) == ("cache/auth", "argocd", "cache-haproxy")
+    assert (cache.password, cache.sentinel.master, cache.client_service) == ("cache/auth", "argocd", "cache-haproxy")
     assert "after 10 s" in found.output
     assert "nothing is kept on disk" in found.output
     assert "evicts keys" not in found.output
@@ -161,7 +161,11 @@ def test_the_printed_policy_lets_the_observer_in(tried: Try, tmp_path: Path) -> 
 def test_a_master_with_replicas(tried: Try) -> None:
     found = tried("redis-master-and-replicas")
     (cache,) = found.profile.redis.values()
-    assert (cache.names, cache.replicas, cache.way_in) == (["store-master", "store-replicas"], 4, "store-master")
+    assert (cache.names, cache.replicas, cache.client_service) == (
+        ["store-master", "store-replicas"],
+        4,
+        "store-master",
+    )
     assert "a Redis master with 3 replicas and no failover" in found.output
     assert "RD-108" in found.would_run
     assert "RD-102" not in found.would_run

@@ -74,7 +74,7 @@ def test_a_fixed_primary_and_its_secondaries(tmp_path: Path) -> None:
     copies = part("db-secondary", 2, MYSQL_REPLICATION_MODE="slave", MYSQL_MASTER_HOST="db-primary")
     found = DiscoveryRun([*copies, *part("db-primary", 1, MYSQL_REPLICATION_MODE="master")], tmp_path)
     (entry,) = found.profile.stores.values()
-    assert (entry.names, entry.min_pods, entry.way_in) == (["db-primary", "db-secondary"], 3, "db-primary")
+    assert (entry.names, entry.min_pods, entry.client_service) == (["db-primary", "db-secondary"], 3, "db-primary")
     assert not entry.failover
     assert "db/root" not in found.discovery.profile()
     assert "holdfast rejects root" in found.output

@@ -67,7 +67,7 @@ def ways(documents: list[Any], folder: Path) -> list[str]:
     assert (found.checked.differences, found.checked.exit_code) == ([], ExitCode.OK)
     assert "way-not-measured" not in "\n".join(found.checked.lines())
     (store,) = found.profile.stores.values()
-    return [way.word for way in store.ways]
+    return [way.word for way in store.write_endpoints]
 
 
 @pytest.mark.parametrize(
@@ -142,7 +142,9 @@ def profile_with(found: DiscoveryRun, writes_to: Any, file: Path) -> Any:
 def test_an_endpoint_missing_from_the_profile_is_reported_but_not_added(tmp_path: Path) -> None:
     found, file = DiscoveryRun(manifests("redis-spotahome"), tmp_path), tmp_path / "old.yaml"
     profile = profile_with(found, "", file)
-    assert [endpoint.title for store in profile.redis.values() for endpoint in store.ways] == ["asking the Sentinels"]
+    assert [endpoint.title for store in profile.redis.values() for endpoint in store.write_endpoints] == [
+        "asking the Sentinels"
+    ]
     checked = check(found.api.cluster(), ExistingProvider([], ""), str(file), profile)
     (told,) = (
         finding

@@ -32,7 +32,7 @@ class Sweep(NothingToRevert):
     target: str = "every instance"
     seconds: float = 0.0
 
-    def rights(self) -> Sequence[Permission]:
+    def required_permissions(self) -> Sequence[Permission]:
         return []
 
     def precheck(self, cluster: Cluster) -> str:

@@ -73,7 +73,7 @@ CASES = [
     Case("fingerprint", lambda _: None, "not the cluster", ExitCode.UNSAFE_TARGET, fingerprint="abc"),
     Case("right", no_right, "may not delete pods in shop", ExitCode.MISSING_RIGHT),
     Case("bookkeeping", no_bookkeeping, "may not create configmaps", ExitCode.MISSING_RIGHT),
-    Case("open fault", open_fault, "still active", ExitCode.IN_THE_WAY),
+    Case("open fault", open_fault, "still active", ExitCode.CONFLICT),
     Case("degraded", pod_away, "db-2 in shop is not ready", ExitCode.UNSAFE_TARGET),
     Case("target leaving", target_away, "db-0", ExitCode.UNSAFE_TARGET),
 ]
@@ -87,8 +87,8 @@ def test_a_guard_refuses_before_anything_is_changed(case: Case) -> None:
     runner = FaultRunner(cluster.as_cluster(), guards, "run")
     with pytest.raises(Refusal) as refused:
         runner.inject(PodDeleted(case.namespace, "db-0", by_force=True))
-    assert case.word in refused.value.sentence
-    assert refused.value.sentence.endswith(".")
+    assert case.word in refused.value.problem
+    assert refused.value.problem.endswith(".")
     assert refused.value.remedy
     assert refused.value.exit_code == case.code
     assert cluster.mutations == []
@@ -96,7 +96,9 @@ def test_a_guard_refuses_before_anything_is_changed(case: Case) -> None:
 
 def test_the_guards_let_a_healthy_system_through() -> None:
     cluster = shop()
-    Guards(cluster.as_cluster(), "run", "test", "uid-1").check("shop", PodDeleted("shop", "db-0").rights())
+    Guards(cluster.as_cluster(), "run", "test", "uid-1").check(
+        "shop", PodDeleted("shop", "db-0").required_permissions()
+    )
     assert cluster.mutations == []
 
 

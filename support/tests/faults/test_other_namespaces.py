@@ -89,7 +89,7 @@ def check(cluster: FakeCluster, profile: Profile, fault: Any) -> None:
 
 @dataclass
 class NodeLost(Sweep):
-    machine: str = "two"
+    node_name: str = "two"
 
 
 ROLLOUT = RolloutFault("data", "db", {}, "a new version", 60)
@@ -114,7 +114,7 @@ def test_a_fault_that_reaches_the_store_needs_the_opt_in_and_the_label(cluster: 
         check(cluster, allowed, REACHING[name])
 
 
-@pytest.mark.parametrize("fault", [PodDeleted("shop", "db-0"), Sweep("shop"), NodeLost("", machine="three")])
+@pytest.mark.parametrize("fault", [PodDeleted("shop", "db-0"), Sweep("shop"), NodeLost("", node_name="three")])
 def test_other_faults_need_neither(cluster: FakeCluster, fault: Any) -> None:
     cluster.put("namespaces", {"metadata": {"name": "data"}})
     check(cluster, profile_with(), fault)

@@ -95,8 +95,8 @@ def frozen(*numbers: int, seconds: float = 45) -> Fault:
     return ProcessesFrozen([place(number) for number in numbers], [SERVER], seconds)
 
 
-def powerless(machine: str, seconds: float = 45) -> Fault:
-    return NodeFault(Untouched(), machine, seconds, "power-off")  # type: ignore[arg-type]
+def powerless(node_name: str, seconds: float = 45) -> Fault:
+    return NodeFault(Untouched(), node_name, seconds, "power-off")  # type: ignore[arg-type]
 
 
 def spoil_pod(**status: Any) -> Spoil:
@@ -163,8 +163,8 @@ def joined_by(status: dict[str, Any], owner: str = "ReplicaSet/celery-beat-1", *
     return spoil
 
 
-def cordon(api: FakeApi, machine: str) -> None:
-    api.get("nodes", machine).update(spec={"unschedulable": True})
+def cordon(api: FakeApi, node_name: str) -> None:
+    api.get("nodes", node_name).update(spec={"unschedulable": True})
 
 
 def pause(api: FakeApi) -> None:
@@ -335,9 +335,9 @@ def profile(case: Case) -> Profile:
 def refused(action: Callable[[], object], api: FakeApi, words: str) -> Refusal:
     with pytest.raises(Refusal) as caught:
         action()
-    assert words in caught.value.sentence
-    assert caught.value.sentence.endswith((".", ")."))
-    assert caught.value.exit_code in (UNSAFE, ExitCode.WRONG_CONTEXT, ExitCode.MISSING_RIGHT, ExitCode.IN_THE_WAY)
+    assert words in caught.value.problem
+    assert caught.value.problem.endswith((".", ")."))
+    assert caught.value.exit_code in (UNSAFE, ExitCode.WRONG_CONTEXT, ExitCode.MISSING_RIGHT, ExitCode.CONFLICT)
     assert api.mutating == [], "something was changed before the refusal"
     return caught.value
 
@@ -402,4 +402,4 @@ def test_nothing_is_installed_while_another_run_is_active(monkeypatch: pytest.Mo
     rejection = refused(
         lambda: open_fault_session(api.cluster(), profile(Case("", "")), Limits(), RUN), api, "Another run (other)"
     )
-    assert rejection.exit_code == ExitCode.IN_THE_WAY
+    assert rejection.exit_code == ExitCode.CONFLICT

@@ -26,7 +26,7 @@ def test_a_journey_that_fails_now_and_then_ends_the_warm_up_and_is_cleaned_up(la
     scenario.repeats("Ann", "orders 1 ring")
     with pytest.raises(TrafficFails) as caught:
         guard_of(scenario.world).warm_up()
-    assert "orders 1 ring: status 409: sold" in caught.value.sentence
+    assert "orders 1 ring: status 409: sold" in caught.value.problem
     assert (scenario.run_clean_ups(), left(lab)) == ([], ["old"])
 
 
@@ -44,7 +44,7 @@ def test_no_fault_while_the_latest_writes_to_a_store_fail_or_hang(lab, last, cou
     if told:
         with pytest.raises(TrafficFails) as caught:
             guard.admit_fault([])
-        assert '"orders"' in caught.value.sentence
+        assert '"orders"' in caught.value.problem
         assert told in caught.value.explanation.observations[0]
     else:
         assert len(guard.admit_fault([])) == 1

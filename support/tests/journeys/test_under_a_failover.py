@@ -54,7 +54,7 @@ def test_another_member_must_have_taken_over() -> None:
     incident, store = after(5.0)
     store.leadership.return_value = fake(leader=fake(name="another"))
     incident.require_promotion(LIMIT_S, "No other database took over")
-    store.leadership.return_value = fake(leader=incident.leader)
+    store.leadership.return_value = fake(leader=incident.primary)
     with raises_explained(Broken, observation="no other.*took over"):
         incident.require_promotion(LIMIT_S, "No other database took over")
 

@@ -71,7 +71,7 @@ class Laptop:
     def succeed(self, script: str, **variables: str) -> str:
         """Run a script that must exit with 0, and return its output."""
         outcome = self.run(script, **variables)
-        assert outcome.code == 0, outcome.trouble
+        assert outcome.code == 0, outcome.problem
         return outcome.text
 
     def objects(self, arguments: str, **variables: str) -> list[dict]:

@@ -87,7 +87,7 @@ def test_up_restarts_stopped_nodes_with_their_addresses_and_waits_for_them(lapto
 
 def test_the_node_agent_shows_that_a_cut_off_primary_loses_asynchronous_writes(laptop):
     ran = laptop.run("holdfast test --profile patroni --tags @PG-113")
-    assert ran.code == ExitCode.PROMISE_BROKEN, ran.trouble
+    assert ran.code == ExitCode.PROMISE_BROKEN, ran.problem
     assert re.search(r"stops confirming writes within \d+ seconds ... passed", ran.text)
     assert "no synchronous replica; confirmed writes missing" in ran.text
 

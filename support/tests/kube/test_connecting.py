@@ -70,16 +70,16 @@ def test_localhost_bypasses_the_proxy(api: SmallApi, tmp_path: Path, monkeypatch
 def test_an_unreachable_proxy_is_reported(api: SmallApi, tmp_path: Path, scheme: str) -> None:
     address = {"proxy-url": f"{scheme}://127.0.0.1:{free_port()}"}
     error = refusal(api.write_kubeconfig(tmp_path, GOOD, **address))
-    assert error.sentence.startswith("The cluster at ")
-    assert "cannot be reached through the proxy" in error.sentence
-    assert "refused" in error.sentence
+    assert error.problem.startswith("The cluster at ")
+    assert "cannot be reached through the proxy" in error.problem
+    assert "refused" in error.problem
     assert "proxy-url" in error.remedy
 
 
 def test_a_certificate_from_another_ca_is_reported(api: SmallApi, tmp_path: Path) -> None:
     other = make_certificate(tmp_path, "other")
     error = refusal(api.write_kubeconfig(tmp_path, GOOD, **{"certificate-authority": str(other)}))
-    assert "is not signed by the expected CA" in error.sentence
+    assert "is not signed by the expected CA" in error.problem
     assert error.exit_code == ExitCode.NO_PLATFORM
 
 
@@ -141,13 +141,13 @@ def test_a_rotated_client_certificate_is_read_again(certificate: Path, tmp_path:
 
 def test_an_error_never_shows_the_proxys_password(api: SmallApi, tmp_path: Path) -> None:
     error = refusal(api.write_kubeconfig(tmp_path, GOOD, **{"proxy-url": "http://ann:hunter22@localhost:port"}))
-    assert "cannot be used" in error.sentence
-    assert "hunter22" not in error.sentence
+    assert "cannot be used" in error.problem
+    assert "hunter22" not in error.problem
 
 
 def test_a_certificate_for_another_name_is_reported(api: SmallApi, certificate: Path, tmp_path: Path) -> None:
     error = refusal(api.write_kubeconfig(tmp_path, GOOD, **{"certificate-authority": str(certificate)}))
-    assert "was issued for another name" in error.sentence
+    assert "was issued for another name" in error.problem
     assert "tls-server-name" in error.remedy
 
 
@@ -156,19 +156,19 @@ def test_a_refused_connection_suggests_starting_a_cluster(tmp_path: Path) -> Non
         api.url = f"http://127.0.0.1:{free_port()}"
         error = refusal(api.write_kubeconfig(tmp_path, GOOD))
     assert (error.remedy, error.exit_code) == (START_CLUSTER_REMEDY, ExitCode.NO_PLATFORM)
-    assert error.sentence.startswith("No cluster responds at")
+    assert error.problem.startswith("No cluster responds at")
 
 
 def test_an_unresolvable_host_name_is_reported(api: SmallApi, tmp_path: Path) -> None:
     api.url = "https://nowhere.invalid:6443"
-    assert refusal(api.write_kubeconfig(tmp_path, GOOD)).sentence.startswith("The host name nowhere.invalid cannot")
+    assert refusal(api.write_kubeconfig(tmp_path, GOOD)).problem.startswith("The host name nowhere.invalid cannot")
 
 
 def test_a_timeout_is_reported(api: SmallApi, tmp_path: Path) -> None:
     with socket.create_server(("127.0.0.1", 0)) as silent:
         api.url = f"http://127.0.0.1:{silent.getsockname()[1]}"
         error = refusal(api.write_kubeconfig(tmp_path, GOOD), within=0.3)
-    assert "did not respond in time" in error.sentence
+    assert "did not respond in time" in error.problem
 
 
 @pytest.mark.parametrize(
@@ -182,13 +182,13 @@ def test_missing_or_rejected_credentials_are_reported(
     api: SmallApi, tmp_path: Path, user: dict[str, Any], cause: str
 ) -> None:
     error = refusal(api.write_kubeconfig(tmp_path, user, **{"insecure-skip-tls-verify": True}))
-    assert cause in error.sentence
+    assert cause in error.problem
     assert error.exit_code == ExitCode.MISSING_RIGHT
 
 
 def test_an_invalid_context_causes_no_stack_trace(api: SmallApi, tmp_path: Path) -> None:
     error = refusal(api.write_kubeconfig(tmp_path, GOOD, **{"certificate-authority": "/not/there"}))
-    assert 'The context "shop" has settings that cannot be used (File does not exist' in error.sentence
+    assert 'The context "shop" has settings that cannot be used (File does not exist' in error.problem
 
 
 @pytest.mark.parametrize(
@@ -209,7 +209,7 @@ def test_an_invalid_kubeconfig_is_reported_in_one_line(tmp_path: Path, content: 
     if content is not None:
         (file := tmp_path / "config").write_bytes(content)
     error = refusal(file)
-    (line,) = error.sentence.splitlines()
+    (line,) = error.problem.splitlines()
     assert line.startswith(f"{file} is not a valid kubeconfig (")
     assert why in line
     assert error.exit_code == ExitCode.NO_PLATFORM

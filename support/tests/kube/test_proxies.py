@@ -96,6 +96,6 @@ def test_an_error_names_the_proxy_and_no_proxy_but_not_the_password(tmp_path, mo
         kubeconfig = api.write_kubeconfig(tmp_path, {"token": "good"}, **{"certificate-authority": str(trusted)})
         with pytest.raises(Refusal) as raised:
             Cluster.connect(kubeconfig, None, 0.3 if trouble == "silent" else 60)
-    text = f"{raised.value.sentence} {raised.value.remedy}"
+    text = f"{raised.value.problem} {raised.value.remedy}"
     assert all(word in text for word in (f"http://{used}", "HTTPS_PROXY", "NO_PROXY")), text
     assert "hunter22" not in text

@@ -40,7 +40,7 @@ def test_a_users_database_is_neither_scaled_down_nor_removed(fake_kubectl):
 def test_nothing_is_deployed_into_a_users_namespace(fake_kubectl):
     with pytest.raises(Refusal, match="was not created by holdfast") as refused:
         delivery.deploy(PATRONI, EmbeddedProvider(), ProgressReporter())
-    assert refused.value.exit_code == ExitCode.IN_THE_WAY
+    assert refused.value.exit_code == ExitCode.CONFLICT
 
 
 @pytest.mark.parametrize("ours", [[], [{"metadata": {"name": "ours", "labels": {LABEL: PATRONI.name}}}]])

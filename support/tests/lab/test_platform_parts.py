@@ -76,7 +76,7 @@ def test_a_conflicting_network_interface_is_named(monkeypatch: pytest.MonkeyPatc
     monkeypatch.setattr(network, "run", lambda *_, **__: type("Done", (), {"stdout": answer}))
     with pytest.raises(Refusal, match=r"lab0 has 198\.18\.7\.1") as refused:
         network.require_free_address_range()
-    assert refused.value.exit_code == ExitCode.IN_THE_WAY
+    assert refused.value.exit_code == ExitCode.CONFLICT
 
 
 def test_ulimits_never_exceed_the_hosts(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -106,7 +106,7 @@ def test_an_outdated_cluster_is_not_recreated(data):
     write_cluster(data, made_of="outdated")
     with pytest.raises(Refusal, match=r"must be recreated.*`holdfast down`") as refused:
         EmbeddedProvider().up(1)
-    assert (refused.value.exit_code, files_in(data)) == (ExitCode.IN_THE_WAY, {*CLUSTER_FILES, "cluster.json"})
+    assert (refused.value.exit_code, files_in(data)) == (ExitCode.CONFLICT, {*CLUSTER_FILES, "cluster.json"})
 
 
 def test_a_cluster_is_not_recreated_for_another_size(data):
@@ -148,7 +148,7 @@ def test_down_is_refused_while_behave_or_a_watch_sends_heartbeats(data, monkeypa
     heartbeats(monkeypatch, lambda seconds: seconds % 5)
     with pytest.raises(Refusal, match="in use by the run r1") as refused:
         down()
-    assert (refused.value.exit_code, files_in(data)) == (ExitCode.IN_THE_WAY, {*CLUSTER_FILES, "cluster.json"})
+    assert (refused.value.exit_code, files_in(data)) == (ExitCode.CONFLICT, {*CLUSTER_FILES, "cluster.json"})
 
 
 @pytest.mark.process

@@ -44,7 +44,7 @@ def test_up_is_rejected_during_a_test_run(state: Path) -> None:
         reserved_for(UP, print),
     ):
         pytest.fail("two at once")
-    assert refused.value.exit_code == ExitCode.IN_THE_WAY
+    assert refused.value.exit_code == ExitCode.CONFLICT
     run.communicate()
     assert not state.exists(), "the lock is removed when its holder exits"
 

@@ -52,7 +52,7 @@ def test_uploads_in_flight_are_limited() -> None:
 
 
 def test_the_status_is_returned_even_if_the_body_is_too_long(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(queries, "_LONGEST_TOLD", 10)
+    monkeypatch.setattr(queries, "_MAX_MESSAGE_LENGTH", 10)
 
     async def talk(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         binary = b"/binary" in await reader.readuntil(b"\r\n\r\n")

@@ -45,7 +45,7 @@ def is_read_or_refused(file: Path) -> bool:
     try:
         return bool(load_profile(str(file)).promises)
     except Refusal as refusal:
-        return refusal.exit_code == ExitCode.USAGE and file.name in refusal.sentence
+        return refusal.exit_code == ExitCode.USAGE and file.name in refusal.problem
 
 
 @seeded

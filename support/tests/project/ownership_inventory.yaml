@@ -191,10 +191,10 @@ holdfast/stores/mysql/table.py:
 holdfast/stores/postgres/managers/cnpg/switchover.py:
   operations: .patch
   fault: injects, rehearses or reverts it
-holdfast/stores/postgres/restore/ways/pg_dump/server.sh:
+holdfast/stores/postgres/restore/methods/pg_dump/server.sh:
   operations: rm
   own place: the volume of the restored copy
-holdfast/stores/postgres/restore/ways/pgbackrest/restore.sh:
+holdfast/stores/postgres/restore/methods/pgbackrest/restore.sh:
   operations: rm
   own place: the volume of the restored copy
 holdfast/stores/postgres/table.py:

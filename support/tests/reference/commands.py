@@ -78,7 +78,7 @@ EXIT_CODES = {
     ExitCode.UNKNOWN_SYSTEM: "The example system or the profile does not exist.",
     ExitCode.NOT_ROOT: "The embedded cluster needs root.",
     ExitCode.NO_DISK_SPACE: "The disk of this machine is full.",
-    ExitCode.IN_THE_WAY: "Another run or another cluster is using what holdfast needs. Or holdfast's own cluster "
+    ExitCode.CONFLICT: "Another run or another cluster is using what holdfast needs. Or holdfast's own cluster "
     f"would have to be [recreated]({_LAB}#recreate-the-cluster).",
     ExitCode.UNSAFE_TARGET: "A [guard](guards.md) refused a fault, because it would be unsafe. Or something of yours "
     "has [a name that holdfast needs](ownership.md).",

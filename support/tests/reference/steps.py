@@ -23,7 +23,7 @@ _STEPS_DIR = markdown.ROOT / "steps"
 _NOT_OFFERED = "Steps for the example systems"
 _PROXIED = "payment service"  # the workload that the profile routes through the fault proxy
 _READING_ACTION = "finds the order"  # for Then steps, which cannot retry a write
-_FAULT_TYPES = ("Victim", "Loss", "Trouble")
+_FAULT_TYPES = ("Victim", "OneOffFault", "TimedFault")
 _FAULTS_HEADING = "Targets and their faults"
 # These steps are about a store outside the cluster. The profile has none, because it could not be a fault's target.
 _EXTERNAL_STORE_PATTERNS = ("by its provider", "within the time that the profile allows", "is not empty", "address of")
@@ -178,7 +178,7 @@ def _targets_and_faults(examples: Sequence[ExampleStep]) -> Iterator[str]:
     """Yield the section that says which faults each target supports. Targets with the same faults share a row."""
     faults_by_target: dict[str, list[str]] = {}
     for example in examples:
-        if example.definition.pattern.endswith((":Loss}", ":Trouble} for {span:Duration}")):
+        if example.definition.pattern.endswith((":OneOffFault}", ":TimedFault} for {span:Duration}")):
             target = example.values["victim"]
             faults_by_target.setdefault(target, []).append(example.text.removeprefix(f"{target} "))
     targets_by_faults: dict[tuple[str, ...], list[str]] = {}

@@ -112,7 +112,7 @@ def test_every_disruptive_step_of_an_example_system_is_described(name: str) -> N
 def test_shipped_steps_declare_their_faults_and_an_omission_is_reported(monkeypatch: pytest.MonkeyPatch) -> None:
     with vocabulary.all_steps_loaded():
         assert step_faults.undeclared_fault_errors(registry) == []
-        monkeypatch.setitem(postgres.VICTIMS[0].troubles, "melts", lambda *_: None)
+        monkeypatch.setitem(postgres.VICTIMS[0].timed_faults, "melts", lambda *_: None)
         release = registry.find_match(SimpleNamespace(step_type="when", name=RELEASE)).func
         monkeypatch.delattr(release, "hits")
         lines = find_inapplicable_steps([], registry)
@@ -260,7 +260,7 @@ def test_on_a_cluster_whose_nodes_are_not_ours(subject: str, sentence: str, faul
 
 
 @pytest.mark.parametrize(
-    ("more", "why"), [({"machine": "machine-1"}, "hits a whole node"), ({}, "does not specify which pods")]
+    ("more", "why"), [({"node_name": "machine-1"}, "hits a whole node"), ({}, "does not specify which pods")]
 )
 def test_a_plugins_own_kind_of_fault_is_judged_by_its_reach(more: dict[str, str], why: str) -> None:
     fault: Any = SimpleNamespace(kind="paused", target="it", namespace=NS, seconds=60, **more)

@@ -51,7 +51,7 @@ def test_an_examples_name_for_a_workload_is_not_taken_by_a_teams_workload() -> N
     with steps_for(workloads=workloads):
         scope = replace(vocabulary.scope_of([]), systems=[SYSTEMS["jewelry-shop"]])
         victim = vocabulary.words_by_owner(scope)["jewelry-shop"]["Victim"]["a pod of the proxy"]
-    (hit,) = victim.losses["is shut down"].hits
+    (hit,) = victim.one_off_faults["is shut down"].hits
     assert hit.workloads(SimpleNamespace(the=lambda _, name: SimpleNamespace(name=name))) == ["front"]
 
 

@@ -117,7 +117,7 @@ def test_the_printed_permissions_follow_from_the_promises() -> None:
     assert rbac.groups_for_profile(models) == ["look", "faults", "clusters"]
     assert "clusters" not in rbac.groups_for_profile(models.model_copy(update={"own": {}})), "nobody may make any there"
     assert rbac.groups_for_profile(PROFILE.model_copy(update={"promises": ["nothing-yet"]})) == ["look"]
-    elsewhere = rbac.groups_for_profile(PROFILE, machines=False)
+    elsewhere = rbac.groups_for_profile(PROFILE, has_node_faults=False)
     assert elsewhere == [use for use in of_the_shop if use != "machines"], "nobody cuts the power of their machines"
 
 
@@ -150,7 +150,7 @@ def test_the_roles_grant_exactly_the_required_permissions() -> None:
 @pytest.mark.parametrize("fault", FAULTS, ids=lambda fault: type(fault).__name__)
 def test_a_faults_permissions_are_checked_at_the_start(fault: Fault) -> None:
     asked = rbac.permissions_in_groups(PROFILE, ["look", "faults"])
-    assert {*guards._RECORDING_PERMISSIONS, *fault.rights()} <= set(asked)
+    assert {*guards._RECORDING_PERMISSIONS, *fault.required_permissions()} <= set(asked)
 
 
 @pytest.mark.parametrize("machines", [False, True], ids=["", "machines"])

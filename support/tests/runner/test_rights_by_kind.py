@@ -62,7 +62,7 @@ def test_an_account_without_optional_permissions_is_accepted() -> None:
 @pytest.mark.parametrize("kind", ["Deployment", "StatefulSet", "DaemonSet"])
 def test_the_printed_roles_allow_a_release_and_all_that_the_janitor_needs_for_it(kind: str) -> None:
     profile, fault = site_on(kind.lower()), RolloutFault("shop", "till", {}, "", 9, workload=f"{kind.lower()}s")
-    assert set(fault.rights()) <= set(rbac.permissions_in_groups(profile, ["look", "faults", "rollouts"]))
+    assert set(fault.required_permissions()) <= set(rbac.permissions_in_groups(profile, ["look", "faults", "rollouts"]))
     given, usual = (set(granted(yaml.safe_dump_all(janitor._role("shop", some)))) for some in ([kind], []))
     assert given <= printed(profile, "faults")
     more = {"StatefulSet": {"delete pods"}, "DaemonSet": {"get daemonsets", "patch daemonsets"}}

@@ -176,7 +176,7 @@ def test_a_signal_during_the_imports_leaves_no_green_and_no_traceback(team: Proj
 def test_a_second_behave_in_the_same_folder_is_refused(team: Project, start: Start) -> None:
     team.write("features/till.feature", feature("till is stuck", "till waits"))
     first = start("behave")
-    assert f"in use by another run (process {first.pid})" in team.run("behave", ExitCode.IN_THE_WAY)
+    assert f"in use by another run (process {first.pid})" in team.run("behave", ExitCode.CONFLICT)
     team.write("go", "")
     first.communicate()
     assert (first.returncode, team.statuses()) == (1, [("No. 0", "failed"), ("No. 1", "passed")])

@@ -37,11 +37,11 @@ def test_every_step_has_an_explanation_and_an_example() -> None:
     words = {entry[0].removesuffix(" is one of"): entry[1:] for entry in paragraphs if entry not in entries}
     assert [word.partition(",")[0] for word in words["Readable"]] == ["    logs", "    settings"]
     victims = "\n".join(words["Victim"])
-    assert "    the primary database\n        crashes, runs holdfast.stores.common.failures:lose_leader\n" in victims
+    assert "    the primary database\n        crashes, runs holdfast.stores.common.failures:lose_primary\n" in victims
     assert "is drained, runs holdfast.checks.maintenance:drain_primary_node, if allow.cordon is set" in victims
     assert "    a background worker\n        hangs, runs " in victims, "what only one system has"
     assert "<locals>" not in str(paragraphs), "nobody can look that up"
-    assert "    runs steps.failure_steps:victim_is_lost" in [entry[-2] for entry in entries]
+    assert "    runs steps.failure_steps:inject_one_off_fault" in [entry[-2] for entry in entries]
     assert all(re.fullmatch(r"    runs steps\.(examples\.)?\w+:\w+.*", entry[-2]) for entry in entries)
 
 

@@ -215,7 +215,7 @@ def test_its_own_run_is_halted_and_waited_for(api: Nodes, monkeypatch: pytest.Mo
     before = ours(api)
     with pytest.raises(Refusal, match="run mine is still active") as refused:
         run(api, shop)
-    assert (refused.value.exit_code, ours(api)) == (ExitCode.IN_THE_WAY, before)
+    assert (refused.value.exit_code, ours(api)) == (ExitCode.CONFLICT, before)
     assert "holdfast.dev/halted" in api.all("leases")["run-mine"]["metadata"]["annotations"]
 
 
@@ -268,7 +268,7 @@ def test_an_account_for_faults_without_nodes_gets_its_janitor_where_nodes_could_
 def test_a_live_run_of_an_earlier_release_keeps_the_roles_that_it_may_need(api: Nodes) -> None:
     shop = equipped(api, "shop", "n004")
     lease(api, "whose")
-    assert run(api, shop)[0] == ExitCode.IN_THE_WAY
+    assert run(api, shop)[0] == ExitCode.CONFLICT
     assert "holdfast-janitor" in api.all("roles", "shop")
 
 

@@ -114,9 +114,9 @@ class Story(Members):
             return fake(columns=["result"], rows=[[not (self.apart and host == "10.0.0.2")]], error="", sqlstate="")
         return super().ask_sql(host, *args, **kwargs)
 
-    def strike(self, fault: Any = None) -> None:
+    def inject(self, fault: Any = None) -> None:
         store = self.world.the(PostgresStore)
-        self.world.incident = new_incident(self.world, store).strike(fault or store.lost(store.leading_pod()))
+        self.world.incident = new_incident(self.world, store).inject(fault or store.lost(store.leading_pod()))
 
     def writes_again(self, limit: float = 30) -> None:
         failover.require_writes_resume(self.world, "database", limit)
@@ -141,7 +141,7 @@ def story(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Story:
 
 def green(story: Story) -> float:
     """The steps of a scenario that keeps its promises; when they ended."""
-    story.strike()
+    story.inject()
     story.writes_again()
     story.complete()
     assert story.data() == []
@@ -200,7 +200,7 @@ def test_a_plugins_health_check_is_not_run_between_steps(story: Story) -> None:
 @pytest.mark.parametrize(("writes", "whole"), [(30, 120), (180, 180)])
 def test_a_store_that_never_recovers_takes_its_longest_limit(story: Story, writes: float, whole: float) -> None:
     story.away, story.missing = inf, lambda at: at > 0
-    story.strike()
+    story.inject()
     with raises_explained(Broken, headline="did not accept.*data.*in time"):
         story.writes_again(writes)
     with raises_explained(Broken, headline=r"not rejoined as a replica.*waited .*began \d+ s after"):
@@ -215,7 +215,7 @@ def test_a_store_that_never_recovers_takes_its_longest_limit(story: Story, write
 
 def test_a_data_check_alone_also_waits_only_for_the_longest_limit(story: Story) -> None:
     story.away, story.missing = inf, lambda at: at > 0
-    story.strike()
+    story.inject()
     with pytest.raises(Unknown):
         story.data()
     with raises_explained(Broken, headline="not fully recovered"):
@@ -225,7 +225,7 @@ def test_a_data_check_alone_also_waits_only_for_the_longest_limit(story: Story) 
 
 def without_a_member(story: Story) -> None:
     story.missing = lambda at: at > 0
-    story.strike()
+    story.inject()
     with raises_explained(Broken, headline="has not rejoined as a replica"):
         story.complete()
 
@@ -274,7 +274,7 @@ def test_checks_that_need_a_missing_member_are_inconclusive(story: Story) -> Non
 
 def test_a_store_that_recovers_late_is_still_read_back_and_checked_for_stability(story: Story) -> None:
     story.away, story.missing = 100.0, lambda at: 0 < at < 110
-    story.strike()
+    story.inject()
     with pytest.raises(Broken):
         story.complete(30)
     assert story.data() == []
@@ -287,7 +287,7 @@ def test_the_time_counts_from_the_revert_of_a_fault_that_lasts(story: Story) -> 
         seconds = 300.0
 
     story.away, story.missing = inf, lambda at: at > 0
-    story.strike(Lasting(SPACE, NAMES[0]))
+    story.inject(Lasting(SPACE, NAMES[0]))
     with pytest.raises(AssertionError):
         story.writes_again()
     reverted = story.time
@@ -300,7 +300,7 @@ def test_the_time_counts_from_the_revert_of_a_fault_that_lasts(story: Story) -> 
 def test_the_time_of_earlier_steps_counts_towards_the_limit(story: Story, subject: str) -> None:
     story.world.installation.subject = subject
     story.missing = lambda at: 0 < at < 200
-    story.strike()
+    story.inject()
     story.time = 100.0
     with raises_explained(Broken, headline="began 100 s after"):
         story.complete(120)

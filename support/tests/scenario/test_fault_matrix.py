@@ -85,7 +85,7 @@ def test_a_fault_hits_what_its_step_says_and_declares(
     monkeypatch.setattr(failures, "prepare_failover", lambda *_: incident)
     monkeypatch.setattr(failures, "prepare_store_incident", lambda *_: incident)
     monkeypatch.setattr(Failover, "budget", mock.Mock())
-    monkeypatch.setattr(Incident, "strike", intercept)
+    monkeypatch.setattr(Incident, "inject", intercept)
     for module in (failures.__name__, victims.__name__, Incident.__module__):
         monkeypatch.setattr(f"{module}.injector", lambda _: injector)
     for module in (victims.__name__, "holdfast.checks.workloads.replacement"):

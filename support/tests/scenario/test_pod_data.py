@@ -95,7 +95,7 @@ def findings(api, drafted=None):
     "injected",
     [
         *map(fault, ("pod-deleted", "pods-killed", "pods-evicted", "node-drained", "instances-stopped")),
-        fault("machine-power-off", machine="node-1"),
+        fault("machine-power-off", node_name="node-1"),
         RolloutFault(NS, "books", {}, "a new version", 60),
         ReplicasSet(NS, "books", 2),
     ],
@@ -112,7 +112,7 @@ def test_a_fault_that_replaces_the_pod_needs_an_opt_in(injected):
 def test_a_worker_is_protected_but_other_nodes_may_fail():
     api = install({"ephemeral": {}}, command=SQLITE)
     assert "generic ephemeral volume" in refusal(api, web={})
-    assert not refusal(api, fault("machine-power-off", machine="node-2"))
+    assert not refusal(api, fault("machine-power-off", node_name="node-2"))
 
 
 def test_a_restart_is_refused_only_for_data_in_the_container():

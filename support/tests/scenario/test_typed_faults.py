@@ -24,9 +24,9 @@ NO_WORLD: Any = None  # any use of it fails the test
 
 @pytest.fixture
 def incident(monkeypatch: pytest.MonkeyPatch) -> MagicMock:
-    """Return the incident that every fault of a store begins with. Its `strike` returns the fault."""
-    mock = MagicMock(leader=POD, store=Workload(MagicMock(), "database"))
-    mock.strike.side_effect = lambda fault, *_: fault
+    """Return the incident that every fault of a store begins with. Its `inject` returns the fault."""
+    mock = MagicMock(primary=POD, store=Workload(MagicMock(), "database"))
+    mock.inject.side_effect = lambda fault, *_: fault
     monkeypatch.setattr(failures, "prepare_failover", lambda *_: mock)
     return mock
 
@@ -57,15 +57,15 @@ def test_the_words_select_the_fault(words: str, fault_class: type) -> None:
 
 
 def test_a_single_server_without_a_service_is_not_replaced(incident: MagicMock) -> None:
-    incident.store.entry = MagicMock(failover=False, way_in="")
+    incident.store.entry = MagicMock(failover=False, client_service="")
     with pytest.raises(Skipped):
-        failures.lose_leader(NO_WORLD, "database", PodLoss.KILL)
+        failures.lose_primary(NO_WORLD, "database", PodLoss.KILL)
 
 
 def test_a_teams_step_receives_the_words_as_they_are_written() -> None:
     parameter_types = phrases_by_type()
-    assert parameter_types["Loss"]["is killed without warning"] == "is killed without warning"
-    assert parameter_types["Trouble"]["is cut off from the DNS"] == "is cut off from the DNS"
+    assert parameter_types["OneOffFault"]["is killed without warning"] == "is killed without warning"
+    assert parameter_types["TimedFault"]["is cut off from the DNS"] == "is cut off from the DNS"
 
 
 @pytest.mark.parametrize(("whom", "expected"), [(Whom.PRIMARY, [POD]), (Whom.REPLICAS, ["db-1"])])
@@ -82,7 +82,7 @@ def test_a_role_that_the_fault_does_not_support_is_an_error(incident: MagicMock,
     incident.store = MagicMock()
     with pytest.raises(Unknown):
         getattr(failures, function)(NO_WORLD, "database", whom, 9)
-    incident.strike.assert_not_called()
+    incident.inject.assert_not_called()
 
 
 @pytest.mark.parametrize(

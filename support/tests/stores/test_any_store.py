@@ -144,7 +144,7 @@ def test_a_transient_risk_is_waited_out_but_an_unsafe_setting_is_refused(world: 
 def test_the_primary_is_not_crashed_while_failover_is_paused(world: World) -> None:  # noqa: F811
     world.installation.cluster.records("-config", {"config": json.dumps({"pause": True})})  # type: ignore[attr-defined]
     with raises_explained(Broken, headline="no fault was injected", finding="failover-paused"):
-        failures.lose_leader(world, "database", PodLoss.CRASH)
+        failures.lose_primary(world, "database", PodLoss.CRASH)
 
 
 def _asynchronous(ask: Any) -> Any:
@@ -304,7 +304,7 @@ def test_the_replica_to_freeze_is_chosen_by_its_synchronous_role(
     incident = MagicMock()
     incident.store.synchronous.return_value, incident.store.followers.return_value = [synchronous], pods
     monkeypatch.setattr(failures, "prepare_failover", lambda *_: incident)
-    failures.freeze_follower(MagicMock(), "database", role, 40)
+    failures.freeze_replica(MagicMock(), "database", role, 40)
     (frozen,), _ = incident.store.freeze_fault.call_args.args
     assert (frozen.name, incident.remaining.name) == (lost, left)
 

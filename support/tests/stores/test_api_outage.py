@@ -53,7 +53,7 @@ def fault_for(monkeypatch, container, renewal=""):
     monkeypatch.setattr(api_outage, "api_endpoints", lambda _: [("10.96.0.1", 443)])
     for name in ("disturbances", "replace", "prepare_failover", "wait_until"):
         monkeypatch.setattr(api_outage, name, mock.MagicMock())
-    return api_outage.cut_off_from_api(mock.Mock(), "database", 60.0, lambda: renewal, list).strike.call_args.args[
+    return api_outage.cut_off_from_api(mock.Mock(), "database", 60.0, lambda: renewal, list).inject.call_args.args[
         0
     ], pod
 

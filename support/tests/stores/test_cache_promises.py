@@ -400,7 +400,7 @@ def shop_with(view: CacheView) -> Any:
 
 
 def test_jobs_are_inconclusive_if_the_master_did_not_change() -> None:
-    story: Any = type("Story", (), {"leader": POD})
+    story: Any = type("Story", (), {"primary": POD})
     other = RedisServerState(replace(POD, name="redis-1"), "master", [], "")
     named = [watcher(0, master=name) for name in ("redis-1", "redis-1", "redis-0")]
     queued_work.require_cache_failover(story, shop_with(CacheView([other], named, 2)))

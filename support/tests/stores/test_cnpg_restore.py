@@ -16,10 +16,10 @@ from holdfast.faults.copies import COPY, RESTORES, RestoredCopyFault
 from holdfast.kube.errors import error_for
 from holdfast.profiles import load_profile
 from holdfast.stores.postgres.restore import rules
+from holdfast.stores.postgres.restore.methods.cnpg.archive import PLUGIN
+from holdfast.stores.postgres.restore.methods.cnpg.method import CnpgRestore
+from holdfast.stores.postgres.restore.methods.cnpg.section import CLUSTERS, OBJECT_STORES, RecoverySection
 from holdfast.stores.postgres.restore.restore_method import ArchiveState, CopyPlan
-from holdfast.stores.postgres.restore.ways.cnpg.archive import PLUGIN
-from holdfast.stores.postgres.restore.ways.cnpg.method import CnpgRestore
-from holdfast.stores.postgres.restore.ways.cnpg.section import CLUSTERS, OBJECT_STORES, RecoverySection
 from support.tests.explained import raises_explained
 from support.tests.fakes.api_fake import FakeApi
 

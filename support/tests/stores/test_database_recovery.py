@@ -88,12 +88,12 @@ CASES: dict[str, Callable[[], Case]] = {
         ),
     ),
     "one leader": lambda: Case(
-        rejoin.has_one_leader("db-0"),
+        rejoin.has_one_primary("db-0"),
         DATABASE,
         (with_member(2, in_recovery=False), "db-2 accepts writes, too"),
         (with_member(2, label="master"), "db-2 has the primary's label, too"),
         (with_member(0, in_recovery=True), "db-0 no longer accepts writes"),
-        (replace(DATABASE, record_leader="db-1"), "the leader record names db-1 instead of db-0"),
+        (replace(DATABASE, recorded_primary="db-1"), "the leader record names db-1 instead of db-0"),
     ),
     "refusals": lambda: Case(
         served.have_clear_errors(12),
@@ -157,7 +157,7 @@ def test_matchers_reject_a_broken_promise_with_its_cause(name: str, index: int) 
         (outage_health.reports_database_outage(12), health(LIVENESS)),
         (outage_health.reports_database_outage(12), health(replace(READINESS, after=5.0), LIVENESS)),
         (served.were_not_restarted(), served.PodChanges(0, [])),
-        (rejoin.has_one_leader("db-0"), with_member(2, in_recovery=None)),
+        (rejoin.has_one_primary("db-0"), with_member(2, in_recovery=None)),
     ],
 )
 def test_missing_evidence_is_inconclusive(matcher: ComplaintMatcher[Any], seen: Any) -> None:

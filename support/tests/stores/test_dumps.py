@@ -22,11 +22,11 @@ from holdfast.base.errors import Refusal, Unknown
 from holdfast.kube.workloads import claims_of
 from holdfast.profiles.observer import ObserverSection
 from holdfast.stores.postgres.restore import rules
+from holdfast.stores.postgres.restore.methods.pg_dump import courier
+from holdfast.stores.postgres.restore.methods.pg_dump.courier import DumpError
+from holdfast.stores.postgres.restore.methods.pg_dump.method import DumpRestore
+from holdfast.stores.postgres.restore.methods.pg_dump.section import DumpSection
 from holdfast.stores.postgres.restore.restore_method import ArchiveState
-from holdfast.stores.postgres.restore.ways.pg_dump import courier
-from holdfast.stores.postgres.restore.ways.pg_dump.courier import DumpError
-from holdfast.stores.postgres.restore.ways.pg_dump.method import DumpRestore
-from holdfast.stores.postgres.restore.ways.pg_dump.section import DumpSection
 from support.tests.explained import raises_explained
 from support.tests.faults.test_copies import HOME, Api, copy_of
 from support.tests.marks import marks_tests

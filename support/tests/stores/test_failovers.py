@@ -14,7 +14,7 @@ from holdfast.scenario.judging.outages import publish
 from holdfast.scenario.world import Things
 from holdfast.stores.common.failover import prepare_failover, require_writes_resume
 from holdfast.stores.redis.failover import MasterFailover
-from holdfast.stores.redis.writer import LEADING_PROBE, CacheWriters
+from holdfast.stores.redis.writer import MAIN_PROBE, CacheWriters
 from support.tests.checks import test_views as views
 from support.tests.controls.customers import FAULT, NO_WORLD, attempts, ended, finished, happened
 from support.tests.explained import raises_explained
@@ -26,11 +26,11 @@ from support.tests.stores.test_one_database import NAMES, SPACE, world  # noqa: 
 def lost_master(refused: float, uncopied: float) -> Any:
     """Writes fail for so many seconds, and no replica has them for so many more."""
     since = FAULT + refused
-    found = attempts(LEADING_PROBE, refused)
+    found = attempts(MAIN_PROBE, refused)
     run = ended(
         [replace(write, outcome="uncopied") if since <= write.start < since + uncopied else write for write in found]
     )
-    traffic = finished(CacheWriters(run, "l", LEADING_PROBE))
+    traffic = finished(CacheWriters(run, "l", MAIN_PROBE))
     incident = seen_by(happened(MasterFailover(NO_WORLD, traffic, views.POD, views.CACHE)))
     incident.world.incident, incident.world.find_incident = incident, lambda _: incident
     incident.world.things = Things()

@@ -52,8 +52,8 @@ def test_a_wrong_entry_is_refused_with_the_reason(keys, message):
 
 def test_only_a_standalone_server_is_reached_through_its_service():
     alone, three = section(service="mongo:27018"), section(service="mongo", replicas=3)
-    assert (alone.way_in, alone.service_port, alone.switchover) == ("mongo", 27018, False)
-    assert (three.way_in, three.switchover) == ("", True)
+    assert (alone.client_service, alone.service_port, alone.switchover) == ("mongo", 27018, False)
+    assert (three.client_service, three.switchover) == ("", True)
 
 
 @pytest.mark.parametrize(

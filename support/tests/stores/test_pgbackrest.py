@@ -18,14 +18,14 @@ from pydantic import ValidationError
 
 from holdfast.base.errors import Unknown
 from holdfast.stores.postgres.restore import wal
-from holdfast.stores.postgres.restore.ways.pgbackrest import objects
-from holdfast.stores.postgres.restore.ways.pgbackrest.archive import (
+from holdfast.stores.postgres.restore.methods.pgbackrest import objects
+from holdfast.stores.postgres.restore.methods.pgbackrest.archive import (
     Repository,
     RepositoryContents,
     RepositoryUnreadable,
 )
-from holdfast.stores.postgres.restore.ways.pgbackrest.kind import PgBackRest
-from holdfast.stores.postgres.restore.ways.pgbackrest.section import PgBackRestSection
+from holdfast.stores.postgres.restore.methods.pgbackrest.kind import PgBackRest
+from holdfast.stores.postgres.restore.methods.pgbackrest.section import PgBackRestSection
 from support.tests.explained import raises_explained
 from support.tests.marks import marks_tests
 from support.tests.stores.lab import ADDRESSES, free_port, wait_until

@@ -25,7 +25,7 @@ def world(members, tmp_path):
 def execute(world, statement):
     """Run a statement under holdfast's account, which may then drop whatever it has created."""
     database = world.installation.database
-    database.writer_sql.ask(database.leader_address, statement)
+    database.writer_sql.ask(database.primary_address, statement)
 
 
 @pytest.mark.parametrize(

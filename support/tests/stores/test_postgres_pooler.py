@@ -57,7 +57,7 @@ def test_the_writer_uses_the_pooler_and_leaves_no_session_state(
         assert [write(traffic) for _ in range(7)] == [("ok", "db-0")] * 7  # psycopg would prepare the sixth
         assert len(database.stored(database.leading_pod(), traffic)) == 7
     left = "SELECT current_setting('statement_timeout') || (SELECT count(*) FROM pg_prepared_statements)"
-    assert database.writer_sql.value(database.leader_address, left) == "00"
+    assert database.writer_sql.value(database.primary_address, left) == "00"
     assert database.writer_sql.value(ADDRESSES[0], left) != "00", "a member itself is given a time limit"
 
 

@@ -216,7 +216,7 @@ def test_min_replicas_to_write_does_not_count_if_a_restart_would_reset_it(server
 def test_a_fault_that_is_aimed_at_something_else_spares_a_primary_at_risk(servers: LocalRedis) -> None:
     world = watched(servers, "", "WB-113")
     drain = fake(
-        kind="node-drained", namespace=STORES_NAMESPACE, pods=["redis-0"], machine="one", seconds=60, target="one"
+        kind="node-drained", namespace=STORES_NAMESPACE, pods=["redis-0"], node_name="one", seconds=60, target="one"
     )
     with raises_explained(Refusal, headline=r"data_loss", change="redis-no-aof"):
         harmless(world, drain)

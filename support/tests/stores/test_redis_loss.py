@@ -40,7 +40,7 @@ class Scenario:
         self.caveats: list[str] = []
         monkeypatch.setattr(ledger, "attach_caveat", self.caveats.append)
         monkeypatch.setattr(ledger, "run_checkers", lambda read, checkers, **_: run_checkers(read, checkers, 1, 1))
-        monkeypatch.setattr(ledger, "read_everywhere", lambda incident, _: ledger._read_leader(incident, self.cache))
+        monkeypatch.setattr(ledger, "read_everywhere", lambda incident, _: ledger._read_primary(incident, self.cache))
         monkeypatch.setattr(type(self.cache), "data_member_count", 1)
         monkeypatch.setattr(Incident, "stop_all", lambda _: None)
         monkeypatch.setattr(Incident, "is_ongoing", False)

@@ -175,7 +175,9 @@ def test_a_backup_that_outlasts_its_pause_may_delay_the_next(policy: str, minute
 
 @pytest.mark.parametrize(("text", "began"), [("*/15 * * * *", "09:45"), ("0 3 * * *", "03:00"), ("@every 1h", "08:50")])
 def test_a_backup_whose_job_is_gone_began_when_it_was_due(text: str, began: str) -> None:
-    assert f"2026-03-03 {began}:00 UTC" in schedule.read_latest_backup(with_cronjob([], schedule=text), "dump").told
+    assert (
+        f"2026-03-03 {began}:00 UTC" in schedule.read_latest_backup(with_cronjob([], schedule=text), "dump").description
+    )
 
 
 def test_an_invalid_schedule_is_inconclusive() -> None:

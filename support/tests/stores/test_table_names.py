@@ -66,7 +66,7 @@ def differences(server: psycopg.Connection[Any], agreed: dict[str, str], damage:
         return server.execute(statement, tuple(params) or None).fetchall()
 
     sql = SimpleNamespace(ask=ask, value=lambda *arguments: ask(*arguments)[0]["count"])
-    database: Any = SimpleNamespace(name="shop", entry=SimpleNamespace(tables=agreed), leader_address="", sql=sql)
+    database: Any = SimpleNamespace(name="shop", entry=SimpleNamespace(tables=agreed), primary_address="", sql=sql)
     with server.transaction(force_rollback=True):
         server.execute(f"SET LOCAL session_replication_role = replica; {damage}; SET LOCAL ROLE reader")
         return list(tables.differences(database))

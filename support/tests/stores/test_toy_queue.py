@@ -147,7 +147,7 @@ def test_the_leader_of_another_partition_has_not_taken_over():
         return Attempt("producer", seq, seq, seq, seq + 0.1, outcome, answered_by=member, key=key)
 
     def tolerated(*attempts):
-        incident = SimpleNamespace(leader=SimpleNamespace(name="log-0"), partition="p0", fault_started_at=0)
+        incident = SimpleNamespace(primary=SimpleNamespace(name="log-0"), partition="p0", fault_started_at=0)
         return failover.Failover.unreplicated_writes(incident, attempts)
 
     late = [write(8, "uncopied", "p0", "log-0"), write(9, "uncopied", "p2", "log-0")]
@@ -181,7 +181,7 @@ def test_faults_aim_at_the_first_partition_and_guards_at_the_leaders_of_all():
         "log",
     )
     incident = new_incident(SimpleNamespace(traffic=None), log)
-    assert (incident.leader, incident.partition, incident.term) == (pods[0], "p0", 4)
+    assert (incident.primary, incident.partition, incident.term) == (pods[0], "p0", 4)
     assert log.unsettled(None) == ["p1: behind"]
     assert [log.has_primary_among([pod]) for pod in pods] == [True, True, False]
 

@@ -27,11 +27,13 @@ NOTHING: Any = None
 @marks_tests("servers")
 def watched(tmp_path_factory: pytest.TempPathFactory) -> Iterator[LocalRedis]:
     with running(tmp_path_factory.mktemp("ways")) as local_redis:
-        wait_until(lambda: not leadership_problems(both_ways(local_redis, "redis-0")), "the Sentinels know each other")
+        wait_until(
+            lambda: not leadership_problems(both_directions(local_redis, "redis-0")), "the Sentinels know each other"
+        )
         yield local_redis
 
 
-def both_ways(servers: LocalRedis, behind: str) -> Any:
+def both_directions(servers: LocalRedis, behind: str) -> Any:
     cluster = namespace()
     cluster.add_statefulset("sentinel")
     cluster.add_endpoints("master", behind)
@@ -40,7 +42,7 @@ def both_ways(servers: LocalRedis, behind: str) -> Any:
 
 
 def test_the_keys_of_every_endpoint_are_read_back_and_removed(watched: LocalRedis) -> None:
-    cache = both_ways(watched, "redis-0")
+    cache = both_directions(watched, "redis-0")
     traffic = cache.write()
     probes = [traffic.leading, *traffic.specification.peer_probes]
     assert [traffic.all_titles[probe] for probe in probes] == ["asking the Sentinels", "through the Service master"]
@@ -55,14 +57,14 @@ def test_the_keys_of_every_endpoint_are_read_back_and_removed(watched: LocalRedi
 
 
 def test_a_second_endpoint_that_routes_to_a_replica_is_reported(watched: LocalRedis) -> None:
-    cache = both_ways(watched, "redis-1")
+    cache = both_directions(watched, "redis-1")
     assert cache.try_out() == ["master does not route to the master"]
     traffic = cache.write()
     assert write(traffic, traffic.specification.peer_probes[0])[1].startswith("READONLY")
 
 
 def test_all_endpoints_share_the_rate_limit_of_the_profile(watched: LocalRedis) -> None:
-    cache = both_ways(watched, "redis-0")
+    cache = both_directions(watched, "redis-0")
     assert list(cache.write().run.journal.rates.values()) == [20, 20]
     cache.system.cap_rate = lambda rate: min(rate, 10)
     assert list(cache.write().run.journal.rates.values()) == [5, 5]

@@ -81,13 +81,13 @@ def test_an_hour_with_hundreds_of_outages_is_not_read_for_each_and_keeps_exact_b
 @pytest.mark.parametrize("seed", range(30))
 def test_leaving_out_ordinary_gaps_changes_no_result(seed: int) -> None:
     choose = random.Random(seed)
-    trouble_share = choose.choice([0, 0.01, 0.1])
+    bad_share = choose.choice([0, 0.01, 0.1])
     unobserved = [UnobservedPeriod(40, 43, "of a test")] if seed % 2 else []
     attempts = []
     for seq in range(1000):
         start = seq / 10 + choose.random() / 20
-        seconds = choose.choice([0.6, 3]) if choose.random() < trouble_share else choose.random() / 10
-        outcome = "fail" if choose.random() < trouble_share else "ok"
+        seconds = choose.choice([0.6, 3]) if choose.random() < bad_share else choose.random() / 10
+        outcome = "fail" if choose.random() < bad_share else "ok"
         attempts.append(Attempt("looks", seq, start, start, start + seconds, outcome))
 
     every = find_success_gaps(attempts, 5, unobserved)

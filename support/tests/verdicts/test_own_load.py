@@ -155,12 +155,12 @@ def locked_table(remaining_s):
 @pytest.mark.parametrize("trouble", ["no pods", "a locked table", "a bad pod"])
 def test_trouble_just_after_a_slow_moment_is_no_overload(trouble, seconds):
     pods = itertools.cycle([OK, OK, BUSY])
-    troubles = {
+    timed_faults = {
         "no pods": lambda _: (0.002, REFUSED),
         "a locked table": locked_table,
         "a bad pod": lambda _: (0.005, next(pods)),
     }
-    journal = on_a_busy_host(seconds, troubles[trouble])
+    journal = on_a_busy_host(seconds, timed_faults[trouble])
     assert not find_self_inflicted_failures(journal, FAULT)
     assert not served.has_error_rate_at_most(0).matches(statistics(journal))
     assert not journal.emergency_stop

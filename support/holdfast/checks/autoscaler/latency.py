@@ -34,7 +34,7 @@ class Latency:
     requests: int
     failures: Sequence[FailedRequest]
     p95: float  # seconds
-    troubles: Sequence[str]
+    problems: Sequence[str]
     not_listening: Sequence[str] = ()  # pods that were endpoints before they listened
 
     def __str__(self) -> str:

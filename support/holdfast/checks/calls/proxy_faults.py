@@ -46,7 +46,7 @@ def victims(services: Iterable[str]) -> list[Victim]:
     targets = []
     for service in services:
         timed_faults = {phrase: timed_fault_action(service, plan) for phrase, plan in _TIMED_FAULTS.items()}
-        targets.append(Victim(f"the {service}", troubles=timed_faults))
+        targets.append(Victim(f"the {service}", timed_faults=timed_faults))
         for calls, (count, plans) in _NEXT_CALL_FAULTS.items():
             actions = {phrase: _next_calls_action(service, count, plan) for phrase, plan in plans.items()}
             targets.append(Victim(f"the next {calls} the {service}", actions))

@@ -211,7 +211,7 @@ def _warn_of_undetectable_duplicates(traffic: JourneyTraffic) -> None:
         if record.key_of(record.reference_session):
             also = ", nor a loss whose key was given to somebody else's record"
         attach_caveat(
-            f'A second copy of what "{record.write.sentence}" writes would not have been found{also}: '
+            f'A second copy of what "{record.write.phrase}" writes would not have been found{also}: '
             "read it back by its {id}."
         )
 

@@ -42,13 +42,13 @@ class PageTraffic(Traffic):
         probe = _page_probe(self.system, PAGE_PROBE, 1.0)
         return probe.urls[0], probe.headers
 
-    def probe_ingress_nodes(self, entrances: Mapping[str, str]) -> None:
+    def probe_ingress_nodes(self, ingresses: Mapping[str, str]) -> None:
         """Start an extra probe that requests the page through each of these ingress addresses."""
         assert self.system is not None
         scheme = self.system.website.base.partition(":")[0]
         probes = [
             _page_probe(self.system, f"{THROUGH}-{name}", _INGRESS_RATE, f"{scheme}://{address}")
-            for name, address in entrances.items()
+            for name, address in ingresses.items()
         ]
         if probes:
             self.running_probes.extra_runs.append(

@@ -137,7 +137,7 @@ def assert_replaced(world: World, workload_name: str, limit: float) -> None:
         new = [
             pod for pod in system.parts.pods(workload_name) if pod.uid not in deletion.uids_before and not pod.leaving
         ]
-        problems = [f"replacement pod {pod.trouble}" for pod in new if pod.trouble]
+        problems = [f"replacement pod {pod.problem}" for pod in new if pod.problem]
         working = [pod for pod in new if pod.ready and not system.why_idle(workload_name, pod, deletion.latest_work)]
         if working:
             return Replacement(new, [])

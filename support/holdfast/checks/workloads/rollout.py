@@ -253,7 +253,7 @@ def assert_rollout_complete(world: World, limit: float) -> None:
 def _new_pod_problems(current: Release, state: Rollout) -> list[str]:
     """Return a message for each new pod of the release that cannot start or stay running."""
     old_uids = {pod.uid for pod in current.old}
-    return [f"replacement pod {pod.trouble}" for pod in state.pods if pod.uid not in old_uids and pod.trouble]
+    return [f"replacement pod {pod.problem}" for pod in state.pods if pod.uid not in old_uids and pod.problem]
 
 
 @dataclass(frozen=True, slots=True)

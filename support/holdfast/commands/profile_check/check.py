@@ -507,7 +507,7 @@ def _run_preflight_checks(
     cluster: Cluster, platform: ClusterProvider, profile: Profile, runnable: Sequence[PlannedScenario]
 ) -> list[Refusal]:
     """Run the RBAC and safety checks that precede a run and its first fault, and return their errors."""
-    inapplicable = rbac.inapplicable_groups(profile, machines=platform.node_faults is not None)
+    inapplicable = rbac.inapplicable_groups(profile, has_node_faults=platform.node_faults is not None)
     groups = rbac.groups_for_tags((tags for _, tags in runnable), inapplicable)
     refusals: list[Refusal] = []
     checks = [partial(rbac.require_permissions, cluster, profile, groups)]

@@ -17,7 +17,7 @@ def find_endpoint_problems(cluster: Cluster, namespace: str, entry: object, *, a
     services = {body["metadata"]["name"]: body["spec"] for body in cluster.list("services", namespace)}
     messages = []
     endpoints: list[WriteEndpoint] = []
-    for endpoint in entry.ways:
+    for endpoint in entry.write_endpoints:
         if endpoint.port:
             endpoints += endpoint.hosts
     for endpoint in endpoints:

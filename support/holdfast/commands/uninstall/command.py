@@ -30,7 +30,7 @@ def command(echo: Callable[[str], object], *, dry_run: bool) -> int:
         return uninstall(Uninstaller(cluster, echo, dry_run), target.platform, profiles)
     except NotInstalled as error:
         message = "Another `holdfast uninstall` is running in this cluster."
-        raise Refusal(message, "Try again when that uninstall has finished.", ExitCode.IN_THE_WAY) from error
+        raise Refusal(message, "Try again when that uninstall has finished.", ExitCode.CONFLICT) from error
     except (ApiError, ObserverError) as error:
         message = f"holdfast was not completely removed from {cluster.context}: {str(error).rstrip('.')}."
         if isinstance(error, Forbidden):

@@ -85,7 +85,7 @@ def await_fault_pods(uninstaller: Uninstaller, ended_runs: set[str]) -> None:
 def active_run_error(run: str) -> Refusal:
     """Return the error for a run that is still active and so blocks the uninstall."""
     message = f"The run {run} is still active for this profile."
-    return Refusal(message, "Wait for it to finish, then run `holdfast uninstall` again.", ExitCode.IN_THE_WAY)
+    return Refusal(message, "Wait for it to finish, then run `holdfast uninstall` again.", ExitCode.CONFLICT)
 
 
 def remove_run_records(uninstaller: Uninstaller, runs: ClusterRuns, ended_runs: set[str]) -> None:
@@ -130,7 +130,7 @@ def remove_roles(uninstaller: Uninstaller, runs: ClusterRuns) -> None:
     """Delete the janitor's Roles in the profiles' namespaces, and the RBAC objects from `holdfast rights`."""
     if runs.unattributed:
         reason = f"the run {runs.unattributed[0]} {ORIGIN} is active, and may need them"
-        uninstaller.report_kept("the profile's Roles", reason, ExitCode.IN_THE_WAY)
+        uninstaller.report_kept("the profile's Roles", reason, ExitCode.CONFLICT)
         return
     for namespace in sorted(runs.own_namespaces):
         for kind in RBAC_KINDS[:2]:

@@ -67,7 +67,7 @@ class RestoredCopyFault(BaseFault):
     def namespace(self) -> str:
         return self.live_namespace
 
-    def rights(self) -> Sequence[Permission]:
+    def required_permissions(self) -> Sequence[Permission]:
         """Validate the manifests, and return the RBAC permissions needed to create and delete the restored copy."""
         self._check_manifests()
         permissions: list[Permission] = []

@@ -50,8 +50,8 @@ class DependencyDisturbed(AgentFault):
 
     @property
     def target(self) -> str:
-        trouble = f"answers {self.delay_s:g} s late" if self.delay_s else "does not respond"
-        return f"{self.pod_list_text} ({self.destination.name} {trouble})"
+        effect = f"answers {self.delay_s:g} s late" if self.delay_s else "does not respond"
+        return f"{self.pod_list_text} ({self.destination.name} {effect})"
 
     def plan_of(self, cluster: Cluster, pod: Json) -> Json:
         """Return the node agent's parameters for this pod's calls."""

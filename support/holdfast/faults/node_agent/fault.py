@@ -100,7 +100,7 @@ class AgentFault(BaseFault):
         """The target pods for messages, as "<namespace>/<pod>, <pod>"."""
         return describe_all(self.pods, self.namespace)
 
-    def rights(self) -> Sequence[Permission]:
+    def required_permissions(self) -> Sequence[Permission]:
         return NODE_AGENT_PERMISSIONS
 
     def precheck(self, cluster: Cluster) -> str:

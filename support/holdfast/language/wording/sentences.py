@@ -34,7 +34,7 @@ _Progress = tuple[int, Mapping[str, str]]  # a position, and the meanings of the
 
 
 @dataclass(frozen=True, slots=True)
-class SentenceGrammar:
+class StepGrammar:
     """The table's sentences, with the phrases that the profiles supply."""
 
     profile_phrases: Mapping[str, ProfilePhrase]
@@ -42,13 +42,13 @@ class SentenceGrammar:
 
     def meanings(self, step_type: str, tokens: Tokens) -> list[str]:
         """Return the step texts that these words may mean, in the table's order."""
-        meanings = self._match_sentence(step_type, tokens)
+        meanings = self._match_step(step_type, tokens)
         shorter = without_fillers(step_type, tokens)
         if shorter != tokens and all(ONLY_SUGGESTED in meaning for meaning in meanings):
-            meanings += self._match_sentence(step_type, shorter)
+            meanings += self._match_step(step_type, shorter)
         return meanings
 
-    def _match_sentence(self, step_type: str, tokens: Tokens) -> list[str]:
+    def _match_step(self, step_type: str, tokens: Tokens) -> list[str]:
         """Return the meaning of each sentence that matches all of these words."""
         if tokens[:1] == ("within",):  # the table has "within 30 seconds" at the end
             tokens = tokens[3:] + tokens[:3]

@@ -10,7 +10,7 @@ from typing import Any
 from holdfast.language.spelling import spelling_variants
 from holdfast.language.wording.names import profile_phrases, reserved_words
 from holdfast.language.wording.reading import Reading
-from holdfast.language.wording.sentences import ONLY_SUGGESTED, SentenceGrammar
+from holdfast.language.wording.sentences import ONLY_SUGGESTED, StepGrammar
 from holdfast.language.wording.tokens import is_too_long, tokenize
 from holdfast.language.wording.words import rewordings
 from holdfast.profiles import Profile
@@ -30,9 +30,9 @@ class Translator:
         self._cache: dict[tuple[str, str], list[Reading]] = {}
 
     @cached_property
-    def grammar(self) -> SentenceGrammar:
+    def grammar(self) -> StepGrammar:
         """The grammar of whole sentences, with the names in the profiles."""
-        return SentenceGrammar(profile_phrases(self.profiles), reserved_words(self.profiles))
+        return StepGrammar(profile_phrases(self.profiles), reserved_words(self.profiles))
 
     def readings(self, step_type: str, text: str) -> list[Reading]:
         """Return the meanings of a step: none if it is undefined, and several if it is ambiguous."""

@@ -26,7 +26,7 @@ _SHORT_NAMES = {"sql": "holdfast.stores.postgres.queries:sql", "redis": "holdfas
 _THREADS, _MOST_THREADS = DaemonThreads(), 256  # separate from the DNS threads, which the probes need
 _MAX_DELAY_S = 20.0  # for a query that is scheduled with `at`
 _LONGEST_DATAGRAM = 65535  # bytes
-_LONGEST_TOLD = 16 * reading.MIB  # of JSON-encoded bodies in one result, which is copied while it is sent
+_MAX_MESSAGE_LENGTH = 16 * reading.MIB  # of JSON-encoded bodies in one result, which is copied while it is sent
 _ESCAPE_OVERHEAD = 5  # additional bytes when JSON writes one byte as \uXXXX
 _UNESCAPED = bytes(range(32, 127)) + b"\n\r\t"  # or nearly so
 
@@ -89,7 +89,7 @@ async def _query_http(arguments: Mapping[str, Any], within: float) -> QueryResul
     )
     json_bytes = len(reply.body) + _ESCAPE_OVERHEAD * len(reply.body.translate(None, _UNESCAPED))
     reason = reading.unreadable_reason(reply, as_text=True)
-    if not reason and json_bytes > _LONGEST_TOLD:
+    if not reason and json_bytes > _MAX_MESSAGE_LENGTH:
         reason = reading.too_large_message(len(reply.body))
     if reason:
         return _without_body(_reply_to_result(reply, ""), reason)
@@ -132,7 +132,7 @@ async def _query_batch(arguments: Mapping[str, Any], within: float) -> QueryResu
             result = await run_query({**query, "within": within})
         if text := result.get("text"):
             total_bytes += len(json.dumps(text))
-            if total_bytes > _LONGEST_TOLD:
+            if total_bytes > _MAX_MESSAGE_LENGTH:
                 return _without_body(result, reading.too_large_message(total_bytes))
         return result
 

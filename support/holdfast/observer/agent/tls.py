@@ -15,14 +15,14 @@ _CACHE_SIZE = 32  # contexts: making one takes longer than a request, and a run 
 _TMPFS = Path("/dev/shm")  # noqa: S108 (a key must be a file to be loaded, and this one is on no disk)
 
 
-def tls_context(told: Tls) -> ssl.SSLContext:
-    """Return a TLS client context for the settings dict `told`.
+def tls_context(tls: Tls) -> ssl.SSLContext:
+    """Return a TLS client context for the settings dict `tls`.
 
     Its keys `certificate` and `key` give a client certificate. `authority` is a CA to trust, and `public` adds the
     system's CAs. With neither of those two, the server is not verified.
     """
     return _cached_client_context(
-        told.get("certificate", ""), told.get("key", ""), told.get("authority", ""), "public" in told
+        tls.get("certificate", ""), tls.get("key", ""), tls.get("authority", ""), "public" in tls
     )
 
 
@@ -31,23 +31,23 @@ def server_tls_context(settings: Tls) -> ssl.SSLContext:
     return _load_certificate(ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER), settings["certificate"], settings["key"])
 
 
-def certificate_file(told: Tls) -> str:
+def certificate_file(tls: Tls) -> str:
     """Write the client certificate and key to a temporary PEM file, and return its path.
 
-    `told` is the dict of TLS settings. Return "" if it has no client certificate.
+    `tls` is the dict of TLS settings. Return "" if it has no client certificate.
     """
-    return _pem_file(told["certificate"], told["key"]).name if told.get("certificate") else ""
+    return _pem_file(tls["certificate"], tls["key"]).name if tls.get("certificate") else ""
 
 
-def authority_file(told: Tls) -> str:
+def authority_file(tls: Tls) -> str:
     """Return the path of the CA file with which to verify the server, or "" if it is not to be verified.
 
-    `told` is the dict of TLS settings. It selects the system's CAs (`public`) or a custom one (`authority`).
+    `tls` is the dict of TLS settings. It selects the system's CAs (`public`) or a custom one (`authority`).
     """
-    if "public" in told:
+    if "public" in tls:
         paths = ssl.get_default_verify_paths()
         return paths.cafile or paths.openssl_cafile
-    return _pem_file(told["authority"], "").name if told.get("authority") else ""
+    return _pem_file(tls["authority"], "").name if tls.get("authority") else ""
 
 
 @lru_cache(_CACHE_SIZE)

@@ -103,7 +103,7 @@ def require_running_pods(world: World) -> None:
     """
 
     def failing_pods(_: Deadline) -> list[str]:
-        return [f"{pod.name} {pod.trouble}" for pod in all_pods(world.installation) if pod.trouble and not pod.leaving]
+        return [f"{pod.name} {pod.problem}" for pod in all_pods(world.installation) if pod.problem and not pod.leaving]
 
     all_running: ComplaintMatcher[list[str]] = without_complaints("every pod running before the first fault", list)
     reason = "A pod does not start or keeps crashing, even before any fault"

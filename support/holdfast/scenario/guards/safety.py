@@ -123,7 +123,7 @@ def require_test_data_allowed(store: Workload) -> None:
     for other in presence.runs_testing(system.cluster, system.namespace):
         if other != system.run:
             message = f"Another run ({other}) is testing the namespace {system.namespace}."
-            raise Refusal(message, "Nothing was written. Wait until it finishes.", ExitCode.IN_THE_WAY)
+            raise Refusal(message, "Nothing was written. Wait until it finishes.", ExitCode.CONFLICT)
 
 
 def require_free_space(store: Workload) -> None:

@@ -317,8 +317,8 @@ def _workload_addresses(workload: Workload, excluded: Sequence[Pod]) -> list[str
 def _services_in_profile(workload: Workload) -> set[str]:
     """Return the names of all Services that the profile lists for a workload, including a store's client endpoints."""
     entry = workload.entry
-    names = {*entry.services, getattr(entry, "way_in", "")}
-    names.update(endpoint.name for endpoint in getattr(entry, "ways", ()))
+    names = {*entry.services, getattr(entry, "client_service", "")}
+    names.update(endpoint.name for endpoint in getattr(entry, "write_endpoints", ()))
     return names - {""}
 
 

@@ -1,7 +1,7 @@
 """`Victim`: a target that a feature can name, with a table from the feature's words to actions.
 
-In "one database crashes", the victim is "one database", and "crashes" is a key of its `losses`. Looking up that key is
-the only use of the words. The action behind it already holds typed arguments, such as `PodLoss.CRASH`.
+In "one database crashes", the victim is "one database", and "crashes" is a key of its `one_off_faults`. Looking up
+that key is the only use of the words. The action behind it already holds typed arguments, such as `PodLoss.CRASH`.
 """
 
 from __future__ import annotations
@@ -37,16 +37,16 @@ POD_LOSSES = {
 
 HANGS = "hangs"
 PACKET_FAULT_TEXT = "loses or delays packets"  # stands for the steps that give a percentage or a delay
-_NETWORK_TROUBLES = (f"{CUT_OFF}...", "loses ... % of its packets", "sends its packets ... late")
+_NETWORK_FAULTS = (f"{CUT_OFF}...", "loses ... % of its packets", "sends its packets ... late")
 
 
 @dataclass(frozen=True, slots=True)
 class Victim:
-    """A target of faults. `losses` happen once, and `troubles` last for some time. Their keys are a step's words."""
+    """A target of faults. The keys of `one_off_faults` and `timed_faults` are a step's words."""
 
     name: str
-    losses: Mapping[str, OneOffFaultAction] = field(default_factory=dict)
-    troubles: Mapping[str, TimedFaultAction] = field(default_factory=dict)
+    one_off_faults: Mapping[str, OneOffFaultAction] = field(default_factory=dict)
+    timed_faults: Mapping[str, TimedFaultAction] = field(default_factory=dict)
     # Injects any network fault into the victim's pods. None if the victim is not a set of pods.
     aim: NetworkFaultInjector | None = None
     # For a part of a store: what steps call that store, and its name in the profile if the victim's name includes it.
@@ -68,22 +68,22 @@ class Victim:
         ]
         return reasons[0] if reasons and all(reasons) else ""
 
-    def inject_one_off(self, world: World, loss: str) -> None:
+    def inject_one_off(self, world: World, one_off: str) -> None:
         """Inject the one-off fault that a step text such as "crashes" names. Raise Unknown if it is not supported."""
-        if reason := self.why_unsupported(loss=loss):
+        if reason := self.why_unsupported(one_off=one_off):
             raise Unknown(reason)
-        action = self.losses[loss]
+        action = self.one_off_faults[one_off]
         action(world)
 
-    def inject_timed(self, world: World, trouble: str, seconds: float) -> None:
+    def inject_timed(self, world: World, timed: str, seconds: float) -> None:
         """Inject the timed fault that a step text such as "hangs" names. Raise Unknown if it is not supported."""
-        if reason := self.why_unsupported(trouble=trouble):
+        if reason := self.why_unsupported(timed=timed):
             raise Unknown(reason)
-        if trouble in self.troubles:
-            action = self.troubles[trouble]
+        if timed in self.timed_faults:
+            action = self.timed_faults[timed]
             action(world, seconds)
         else:
-            peer = trouble.removeprefix(CUT_OFF)
+            peer = timed.removeprefix(CUT_OFF)
             self.inject_network_fault(world, disturbances.cut_off(peer, seconds))
 
     def inject_network_fault(self, world: World, make: FaultFactory) -> None:
@@ -92,22 +92,22 @@ class Victim:
         Raise Skipped if the node agent may not run, and Unknown if this victim is not a set of pods.
         """
         if self.aim is None:
-            raise Unknown(self.why_unsupported(trouble=PACKET_FAULT_TEXT))
+            raise Unknown(self.why_unsupported(timed=PACKET_FAULT_TEXT))
         disturbances.job_settings(world.installation)  # skips the scenario before any traffic is warmed up
         self.aim(world, make)
 
-    def why_unsupported(self, loss: str = "", trouble: str = "") -> str:
+    def why_unsupported(self, one_off: str = "", timed: str = "") -> str:
         """Return an error message if this target does not support a fault, or an empty string if it does.
 
-        `loss` is the step text of a one-off fault, such as "crashes", and `trouble` that of a timed one.
+        `one_off` is the step text of a one-off fault, such as "crashes", and `timed` that of a timed one.
         """
-        if loss and loss not in self.losses:
-            return self._describe_unsupported(loss)
-        is_network_trouble = trouble.startswith(CUT_OFF) or trouble == PACKET_FAULT_TEXT
-        if self.aim and is_network_trouble:
+        if one_off and one_off not in self.one_off_faults:
+            return self._describe_unsupported(one_off)
+        is_network_fault = timed.startswith(CUT_OFF) or timed == PACKET_FAULT_TEXT
+        if self.aim and is_network_fault:
             return ""
-        if trouble and trouble not in self.troubles:
-            return self._describe_unsupported(f"{trouble} for ... seconds")
+        if timed and timed not in self.timed_faults:
+            return self._describe_unsupported(f"{timed} for ... seconds")
         return ""
 
     def supported_faults(self) -> list[str]:
@@ -116,11 +116,11 @@ class Victim:
 
     def actions(self) -> dict[str, Callable[..., None]]:
         """Map the step text of each supported fault, as `holdfast steps` lists it, to the function that injects it."""
-        actions: dict[str, Callable[..., None]] = dict(self.losses)
-        for step_text, action in self.troubles.items():
+        actions: dict[str, Callable[..., None]] = dict(self.one_off_faults)
+        for step_text, action in self.timed_faults.items():
             actions[f"{step_text} for ... seconds"] = action
         if self.aim:
-            for step_text in _NETWORK_TROUBLES:
+            for step_text in _NETWORK_FAULTS:
                 actions[f"{step_text} for ... seconds"] = self.aim
         return actions
 
@@ -207,13 +207,13 @@ def hits_of_step_arguments(world: World, /, **arguments: Any) -> Hits:
                 return hits_of(argument, world)
         return None
 
-    loss, trouble = fault_words_in(arguments)
-    if reason := victim.why_unsupported(loss, trouble):
+    one_off, timed = fault_words_in(arguments)
+    if reason := victim.why_unsupported(one_off, timed):
         raise Unknown(reason)
-    if loss:
-        return hits_of(victim.losses[loss], world)
+    if one_off:
+        return hits_of(victim.one_off_faults[one_off], world)
 
-    hits = hits_of(victim.troubles.get(trouble, victim.aim), world)
+    hits = hits_of(victim.timed_faults.get(timed, victim.aim), world)
     if not hits:
         return hits
     if "late" in arguments:  # `aim` declares dropped packets, but this step delays them
@@ -227,8 +227,8 @@ def fault_words_in(arguments: Mapping[str, Any]) -> tuple[str, str]:
     Examples are `("crashes", "")` and `("", "hangs")`. Both are empty if the step names no fault.
     """
     affects_packets = "share" in arguments or "late" in arguments
-    implied_trouble = PACKET_FAULT_TEXT if affects_packets else ""
-    return arguments.get("loss", ""), arguments.get("trouble", implied_trouble)
+    implied_fault = PACKET_FAULT_TEXT if affects_packets else ""
+    return arguments.get("one_off", ""), arguments.get("timed", implied_fault)
 
 
 def merge_victims(victims: Iterable[Victim]) -> list[Victim]:
@@ -238,8 +238,8 @@ def merge_victims(victims: Iterable[Victim]) -> list[Victim]:
         earlier = by_name.get(victim.name, victim)
         by_name[victim.name] = replace(
             victim,
-            losses={**earlier.losses, **victim.losses},
-            troubles={**earlier.troubles, **victim.troubles},
+            one_off_faults={**earlier.one_off_faults, **victim.one_off_faults},
+            timed_faults={**earlier.timed_faults, **victim.timed_faults},
             aim=victim.aim or earlier.aim,
             store_noun=victim.store_noun or earlier.store_noun,
         )

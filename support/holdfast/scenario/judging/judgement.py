@@ -48,10 +48,10 @@ class ExplainedVerdict:
         return self
 
 
-def keeps_the_promise(promise: str, *, figure_told: bool = False) -> ComplaintMatcher[ExplainedVerdict]:
+def keeps_the_promise(promise: str, *, value_in_headline: bool = False) -> ComplaintMatcher[ExplainedVerdict]:
     """Return a matcher that passes if a verdict is "kept" and fails if it is "broken". Otherwise it raises Unknown.
 
-    Set `figure_told` if the failure's first line already has the measured value, so that the details omit it.
+    Set `value_in_headline` if the failure's first line already has the measured value, so that the details omit it.
     """
 
     def complaints(judged: ExplainedVerdict) -> list[Complaint]:
@@ -60,7 +60,7 @@ def keeps_the_promise(promise: str, *, figure_told: bool = False) -> ComplaintMa
         if judged.verdict.kind != "broken":
             causes = "; ".join(str(cause) for cause in judged.causes)
             raise Unknown(f'could not verify "{promise}": {judged.verdict.reason}; {causes}'.rstrip("; "))
-        if figure_told and judged.causes:
+        if value_in_headline and judged.causes:
             return list(judged.causes)
         return [*judged.causes, judged.verdict.reason]
 

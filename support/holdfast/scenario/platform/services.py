@@ -158,7 +158,7 @@ class ServiceReader:
             workload=workload,
             endpoints=[endpoint for endpoint in _endpoints(service, slices) if endpoint.port in expected_ports],
         )
-        if isinstance(entry, Server) and entry.way_in == name and is_proxy(service, backends, pods):
+        if isinstance(entry, Server) and entry.client_service == name and is_proxy(service, backends, pods):
             # Only a client can find out whether the proxies lead to the primary.
             return replace(state, expected_ips=state.endpoint_ips)
 

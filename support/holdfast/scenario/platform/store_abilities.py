@@ -104,8 +104,8 @@ class SwitchesOver(Protocol):
     """A store whose primary can be asked to hand over. Its section sets `switchover`, too."""
 
     @abstractmethod
-    def switchover(self, leader: Pod, candidate: str, /, *, awaited: bool) -> Fault:
-        """Return a fault that requests a planned switchover from `leader` to the pod named `candidate`.
+    def switchover(self, primary: Pod, candidate: str, /, *, awaited: bool) -> Fault:
+        """Return a fault that requests a planned switchover from `primary` to the pod named `candidate`.
 
         An empty `candidate` means any replica. With `awaited`, the injection waits until the new primary has taken
         over.

@@ -291,7 +291,7 @@ class Pod:
     labels: Mapping[str, str]
     restarts: int
     leaving: bool  # terminating
-    trouble: str  # why it does not start or keeps crashing; empty if it runs
+    problem: str  # why it does not start or keeps crashing; empty if it runs
     last_end: str = ""  # how a container ended before its last restart; empty if none has
     ready_since: str = ""  # a Kubernetes timestamp; empty if it is not ready
     namespace: str = ""
@@ -303,7 +303,7 @@ class Pod:
     def __str__(self) -> str:
         if self.ready:
             return f"{self.name} (ready)"
-        return f"{self.name} ({self.trouble or 'not ready'})"
+        return f"{self.name} ({self.problem or 'not ready'})"
 
 
 def read_pod(body: Json) -> Pod:
@@ -322,7 +322,7 @@ def read_pod(body: Json) -> Pod:
         labels=labels,
         restarts=sum(int(container.get("restartCount", 0)) for container in _long_running_statuses(body)),
         leaving="deletionTimestamp" in metadata,
-        trouble=why_not_started(status),
+        problem=why_not_started(status),
         last_end=_last_termination(body),
         ready_since=str(ready_condition.get("lastTransitionTime", "")),
         namespace=metadata.get("namespace", ""),
@@ -482,9 +482,9 @@ class WorkloadReader:
         for loop in loops:
             if not any(span.covers(loop.ended) for span in fault_spans):
                 unexplained.append(f"{loop.container} ({loop.reason})")
-        if pod.trouble or not unexplained:
+        if pod.problem or not unexplained:
             return pod
-        return replace(pod, trouble=f"keeps restarting: {', '.join(unexplained)}")
+        return replace(pod, problem=f"keeps restarting: {', '.join(unexplained)}")
 
     def _current_revision(self, word: str, workload: Json) -> str:
         """Return the hash of the workload's current pod template, or an empty string if it is unknown."""

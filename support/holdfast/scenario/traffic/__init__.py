@@ -32,7 +32,7 @@ from holdfast.verdicts.attempts import Attempt, Journal
 from holdfast.verdicts.ledger import StoredRow
 
 # Probe names that holdfast gives a meaning.
-DIRECT = "direct"  # writes to a store's leader
+DIRECT = "direct"  # writes to a store's primary
 MINORITY = "minority"  # writes to one member, from that member's node
 INSTANCES = "instances"  # a system's probe that addresses each pod in turn
 OUTSIDE = "outside"  # requests a website's page from the machine that runs holdfast
@@ -233,9 +233,9 @@ class Traffic:
         """Return the URL and headers of a page that puts load on the workload. Raise Unknown if there is none."""
         raise Unknown("this traffic requests no page that could be used to generate load")
 
-    def explain(self, told: Collection[str]) -> Sequence[str]:
-        """Return system-specific causes for the error messages `told` that clients received. By default, none."""
-        del told
+    def explain(self, errors: Collection[str]) -> Sequence[str]:
+        """Return system-specific causes for the error messages `errors` that clients received. By default, none."""
+        del errors
         return ()
 
     def as_client_sees(self, attempt: Attempt) -> Attempt:
@@ -259,9 +259,9 @@ class Traffic:
         del made
         return 0
 
-    def probe_ingress_nodes(self, entrances: Mapping[str, str]) -> None:
+    def probe_ingress_nodes(self, ingresses: Mapping[str, str]) -> None:
         """Start a probe through each of these ingress nodes, given as name -> address. Raise Unknown if unsupported."""
-        raise Unknown(f"this traffic cannot be sent through specific ingress nodes: {', '.join(entrances)}")
+        raise Unknown(f"this traffic cannot be sent through specific ingress nodes: {', '.join(ingresses)}")
 
 
 @dataclass(slots=True)

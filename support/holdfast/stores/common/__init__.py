@@ -9,7 +9,7 @@ To follow a scenario, read these in order:
 To write a store, read these:
 
     base_store.py       `BaseStore`, with the methods that every store needs
-    store.py            `Store`, which adds a leader, and `PartitionedStore`
+    store.py            `Store`, which adds a primary, and `PartitionedStore`
     store_kind.py       `Kind`, with which a plugin declares itself
     external/store.py   `OutsideStore`, for a managed service outside the cluster
 

@@ -82,7 +82,7 @@ def cut_off_from_api(
     description = "cut off from the Kubernetes API"
     fault = PodsCutOff(settings, system.namespace, names, seconds, description, packet_rules, endpoints)
     fault.probed = False  # for the data guard: a liveness probe that needs the API fails, and restarts every member
-    incident.strike(fault, hit=members)
+    incident.inject(fault, hit=members)
     require_lease_not_renewed(world, read_renewal, incident.at + seconds)
     incident.await_end()
     wait_until(world, SYSTEM_CLOCK.now() + _AFTERMATH_S, "The wait after the API's return did not finish")

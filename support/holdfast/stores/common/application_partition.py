@@ -32,7 +32,7 @@ def cut_off_application(
     pods, members = application.ready_pods(), store.ready_pods()
     if not why_no_agent(system.profile):
         partition = disturbances.cut_off(store.name, seconds)(application, pods)
-        return incident.strike(partition, incident.budget("takeover"))
+        return incident.inject(partition, incident.budget("takeover"))
     if store.system.namespace != system.namespace:  # the NetworkPolicies there are another team's
         raise Skipped(f"the {noun} is in another namespace, so {why_no_agent(system.profile)}")
     fault = PolicyPartition(
@@ -43,7 +43,7 @@ def cut_off_application(
         connection_kills=[ConnectionKill(store.place(pod), disconnect_command(pods)) for pod in members],
         seconds=seconds,
     )
-    return incident.strike(fault, incident.budget("takeover"))  # this fault does not excuse an application restart
+    return incident.inject(fault, incident.budget("takeover"))  # this fault does not excuse an application restart
 
 
 def _selector_labels(workload: Workload) -> dict[str, str]:

@@ -56,7 +56,7 @@ from holdfast.verdicts.ledger import StoredRow
 
 
 class BaseStore(StoreWorkload, ABC):
-    """The base of all stores. Derive from it directly for a store without a leader, where every member takes writes.
+    """The base of all stores. Derive from it directly for a store without a primary, where every member takes writes.
 
     A subclass implements `unsettled`, `risks` and `write`, and has the ability `ReadsMembers` or `ReadsPlaces`.
     The other methods work as they are for most technologies.

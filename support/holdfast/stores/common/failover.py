@@ -1,6 +1,6 @@
-"""`Failover`: one fault in a store with a leader, from the checks before it to the verdict on its write downtime.
+"""`Failover`: one fault in a store with a primary, from the checks before it to the verdict on its write downtime.
 
-A `When` step calls `prepare_failover`, and then `Failover.strike` to inject its fault. `Then` steps call
+A `When` step calls `prepare_failover`, and then `Failover.inject` to inject its fault. `Then` steps call
 `require_promotion` and `require_writes_resume`.
 """
 
@@ -57,7 +57,7 @@ def prepare_failover(world: World, noun: str) -> Failover:
 
     Raise Skipped if the store has no primary.
     """
-    store_of(world.installation, noun)  # called only because it raises Skipped for a store without a leader
+    store_of(world.installation, noun)  # called only because it raises Skipped for a store without a primary
     return cast(Failover, prepare_store_incident(world, noun))
 
 
@@ -124,7 +124,7 @@ def _single_server_causes(store: BaseStore) -> list[Complaint]:
 
 @dataclass(slots=True)
 class MemberIncident(WorkloadIncident):
-    """A fault in a store without a leader."""
+    """A fault in a store without a primary."""
 
     def await_effect(self, within: float) -> bool:
         """Wait until writes succeed steadily again, and return whether that happened in time."""
@@ -135,15 +135,15 @@ class MemberIncident(WorkloadIncident):
 
 @dataclass(slots=True)
 class Failover(Incident):
-    """One fault in a store with a leader. A technology may subclass it to add causes and stricter checks."""
+    """One fault in a store with a primary. A technology may subclass it to add causes and stricter checks."""
 
-    leader: Pod
+    primary: Pod
     before: Any  # the store's state before the fault: a Leadership, unless a subclass has its own type
     noun: str = field(default=DATABASE, kw_only=True)
     remaining: Pod | None = field(default=None, kw_only=True)  # the replica that stays when another one is lost
-    once: bool = field(default=False, kw_only=True)  # the primary was lost once, so exactly one must follow it
+    expects_one_successor: bool = field(default=False, kw_only=True)  # the primary was lost only once
     planned: bool = field(default=False, kw_only=True)  # the primary was asked to hand over
-    partition: str = field(default="", kw_only=True)  # the partition that `leader` led, if each has its own leader
+    partition: str = field(default="", kw_only=True)  # the partition that `primary` led, if each has its own leader
 
     @classmethod
     def before_fault(cls, world: World, store: Store) -> Self:
@@ -186,9 +186,9 @@ class Failover(Incident):
 
         def complaints(leadership: Leadership) -> list[Complaint]:
             successor = leadership.leader
-            if successor is None or successor.name == self.leader.name:
+            if successor is None or successor.name == self.primary.name:
                 causes = self.downtime_causes(limit or math.inf)
-                return [*causes, f"no other member took over from {self.leader.name}: {leadership}"]
+                return [*causes, f"no other member took over from {self.primary.name}: {leadership}"]
             confirming_members = {write.answered_by for write in self.confirmed_after()}
             writes_name_members = any(write.answered_by for write in self.traffic.attempts(self.traffic.leading))
             if writes_name_members and successor.name not in confirming_members:
@@ -211,9 +211,9 @@ class Failover(Incident):
 
     # Causes and figures for the report.
 
-    def explain(self, seen: Measurement, limit: float) -> Sequence[Complaint]:
+    def explain(self, measurement: Measurement, limit: float) -> Sequence[Complaint]:
         """Return the likely causes of this downtime: a slow endpoint, or else settings and unhealthy members."""
-        if endpoint_delays := self.explain_slow_endpoint(seen, limit):
+        if endpoint_delays := self.explain_slow_endpoint(measurement, limit):
             return [*self.causes, *endpoint_delays]
         return [*self.downtime_causes(limit), *self.store.unsettled(Deadline(MEMBER_QUERY_TIMEOUT_S))]
 
@@ -241,31 +241,33 @@ class Failover(Incident):
     def figures(self, limit: float) -> Sequence[ReportRow]:
         """Return report rows that name the primary before and after the fault."""
         del limit
-        leader, term = self.final_primary()
+        primary, term = self.final_primary()
         return [
-            ("primary before", f"{self.leader.name} in term {self.term}"),
-            ("primary after", f"{leader} in term {term}"),
+            ("primary before", f"{self.primary.name} in term {self.term}"),
+            ("primary after", f"{primary} in term {term}"),
         ]
 
     # Stores with several endpoints, such as a Service and a pooler.
 
     @property
-    def ways(self) -> Sequence[str]:
+    def writer_probes(self) -> Sequence[str]:
         """The names of the test writers, one per endpoint of the store (Service, pooler). Empty if it has only one."""
         if isinstance(self.traffic, EndpointWriters) and self.traffic.specification.peer_probes:
             return self.traffic.endpoint_probes
         return ()
 
-    def explain_slow_endpoint(self, seen: Measurement, limit: float) -> list[str]:
-        """Return a message that blames the endpoint measured in `seen`, such as a pooler, for a slow recovery.
+    def explain_slow_endpoint(self, measurement: Measurement, limit: float) -> list[str]:
+        """Return a message that blames the endpoint measured in `measurement`, such as a pooler, for a slow recovery.
 
         It is to blame if it took over `limit` seconds while another endpoint of the same store recovered in time.
         Otherwise return [].
         """
-        if seen.probe not in self.ways or (seen.bounds.recovered and seen.bounds.upper <= limit):
+        if measurement.probe not in self.writer_probes or (
+            measurement.bounds.recovered and measurement.bounds.upper <= limit
+        ):
             return []
         in_time = []
-        for probe in self.ways:
+        for probe in self.writer_probes:
             bounds = self.measure(probe).bounds
             if bounds.recovered and bounds.upper <= limit:
                 in_time.append(f"{self.traffic.all_titles[probe]}: {bounds}")
@@ -276,14 +278,14 @@ class Failover(Incident):
     def stale_endpoints(self) -> list[str]:
         """Return the names of the test writers that still reach the old primary while others reach the new one."""
         member_by_probe: dict[str, str] = {}
-        for probe in self.ways:
+        for probe in self.writer_probes:
             finished = [write for write in self.traffic.attempts(probe) if write.outcome != "open"]
             if finished and finished[-1].ok:
                 member_by_probe[probe] = finished[-1].answered_by
-        other_members = set(self.traffic.running_probes.pod_names.values()) - {self.leader.name}
+        other_members = set(self.traffic.running_probes.pod_names.values()) - {self.primary.name}
         if other_members.isdisjoint(member_by_probe.values()):
             return []
-        return [probe for probe, member in member_by_probe.items() if member == self.leader.name]
+        return [probe for probe, member in member_by_probe.items() if member == self.primary.name]
 
     # Which member confirmed which write.
 
@@ -322,7 +324,7 @@ class Failover(Incident):
         """
         takeover = math.inf
         for write in attempts:
-            by_successor = write.answered_by not in ("", self.leader.name)
+            by_successor = write.answered_by not in ("", self.primary.name)
             if (
                 _is_write_to_partition(self.partition, write)
                 and write.ok
@@ -335,7 +337,7 @@ class Failover(Incident):
         for write in attempts:
             misrouted = (
                 _is_write_to_partition(self.partition, write)
-                and write.answered_by == self.leader.name
+                and write.answered_by == self.primary.name
                 and write.start >= takeover + _TAKEOVER_PROPAGATION_S
             )
             if write.outcome == "uncopied" and not misrouted:
@@ -351,7 +353,7 @@ class Failover(Incident):
         seconds, counted from `since` (default: the fault).
         """
         Incident.settle(self, limit, since)
-        if self.ways and not self.traffic.running_probes.stopped and self.stale_endpoints():
+        if self.writer_probes and not self.traffic.running_probes.stopped and self.stale_endpoints():
             rerouted: ComplaintMatcher[list[str]] = without_complaints(
                 "no endpoint that routes to the former primary", list
             )
@@ -387,15 +389,15 @@ class Failover(Incident):
 
     def await_successor(self) -> str:
         """Wait until another member confirms a write, and return its name. Raise Broken with the cause if none does."""
-        former_leader = self.leader.name
+        former_primary = self.primary.name
 
         def successors(_: Deadline) -> list[str]:
-            return [write.answered_by for write in self.writes_after_takeover() if write.answered_by != former_leader]
+            return [write.answered_by for write in self.writes_after_takeover() if write.answered_by != former_primary]
 
         def complaints(names: Sequence[str]) -> list[Complaint]:
             if names:
                 return []
-            return [*self.downtime_causes(_TAKEOVER_S), f"no member took over from {former_leader}"]
+            return [*self.downtime_causes(_TAKEOVER_S), f"no member took over from {former_primary}"]
 
         def pause(deadline: Deadline) -> None:
             SYSTEM_CLOCK.sleep(deadline.left(at_most=_SUCCESSOR_POLL_S))
@@ -449,7 +451,7 @@ def require_promotion(world: World, limit: float | None = None, noun: str = CACH
 
     If `limit` is None, wait for writes to resume and check then.
     """
-    store_of(world.installation, noun)  # skips a store without a leader
+    store_of(world.installation, noun)  # skips a store without a primary
     incident = Failover.of(world)
     if incident.noun != noun:
         raise Unknown(f"this step is about the {noun}, but the fault hit the {incident.noun}")
@@ -472,7 +474,7 @@ def require_write_downtime_within(incident: Incident, noun: str, limit: float) -
     judged = incident.judge(limit)
     writes = "messages" if noun == QUEUE else "new data"
     reason = f"The {noun} did not accept {writes} again in time: {judged.verdict.reason}"
-    expect(judged, keeps_the_promise(f"writes confirmed within {limit:g} s", figure_told=True), reason)
+    expect(judged, keeps_the_promise(f"writes confirmed within {limit:g} s", value_in_headline=True), reason)
 
 
 # Recovery times that count from a later moment than the fault.

@@ -1,7 +1,7 @@
 """The faults that apply to every store: first the phrases that features use, then the functions behind them.
 
 Most functions take three steps. `prepare_failover` checks the store, warms up the traffic and records which member is
-the primary. The store builds the fault, for example in `Workload.lost`. Then `Incident.strike` injects it.
+the primary. The store builds the fault, for example in `Workload.lost`. Then `Incident.inject` injects it.
 """
 
 from __future__ import annotations
@@ -86,12 +86,12 @@ def _members_victim(name: str, noun: str, whom: Whom, lose: VictimAction, hang: 
 
     `lose` is given the `PodLoss` as its last argument.
     """
-    losses = {}
+    one_off_faults = {}
     for text, loss in POD_LOSSES.items():
         action = replace(lose, arguments=(*lose.arguments, loss))
-        losses[text] = action.hitting(_declare_store_fault(noun, loss.means, whom))
-    troubles = {HANGS: hang.hitting(_declare_store_fault(noun, means.FREEZE, whom))}
-    return Victim(name, losses, troubles)
+        one_off_faults[text] = action.hitting(_declare_store_fault(noun, loss.means, whom))
+    timed_faults = {HANGS: hang.hitting(_declare_store_fault(noun, means.FREEZE, whom))}
+    return Victim(name, one_off_faults, timed_faults)
 
 
 def _primary_victim(noun: str) -> Victim:
@@ -100,22 +100,24 @@ def _primary_victim(noun: str) -> Victim:
     def action(mechanism: Means, start: Callable[..., Incident], *arguments: object) -> VictimAction:
         return incident_action(start, noun, *arguments).hitting(_declare_store_fault(noun, mechanism, Whom.PRIMARY))
 
-    losses = {
-        "crashes": action(means.CRASH, lose_leader, PodLoss.CRASH),
-        "is killed without warning": action(means.KILL, lose_leader, PodLoss.KILL),
-        "is restarted": action(means.DELETE, lose_leader, PodLoss.SHUTDOWN),
-        "is shut down": action(means.DELETE, lose_leader, PodLoss.SHUTDOWN),
+    one_off_faults = {
+        "crashes": action(means.CRASH, lose_primary, PodLoss.CRASH),
+        "is killed without warning": action(means.KILL, lose_primary, PodLoss.KILL),
+        "is restarted": action(means.DELETE, lose_primary, PodLoss.SHUTDOWN),
+        "is shut down": action(means.DELETE, lose_primary, PodLoss.SHUTDOWN),
     }
     if noun != CACHE:
-        losses["hands over to a replica"] = action(means.SWITCHOVER, request_switchover)
-    troubles = {HANGS: action(means.FREEZE, freeze, Whom.PRIMARY)}
-    return Victim(f"the primary {member_of(noun)}", losses, troubles, aim=action(means.DROP, disturb_leader))
+        one_off_faults["hands over to a replica"] = action(means.SWITCHOVER, request_switchover)
+    timed_faults = {HANGS: action(means.FREEZE, freeze, Whom.PRIMARY)}
+    return Victim(
+        f"the primary {member_of(noun)}", one_off_faults, timed_faults, aim=action(means.DROP, disturb_primary)
+    )
 
 
 def _primary_disk_victim(noun: str) -> Victim:
     """Return the fault target "the disk of the primary database". Its only fault fills the primary's volume."""
     filled = incident_action(fill_volume, noun).hitting(_declare_store_fault(noun, means.FILL, Whom.PRIMARY))
-    return Victim(f"the disk of the primary {member_of(noun)}", troubles={"is full": filled})
+    return Victim(f"the disk of the primary {member_of(noun)}", timed_faults={"is full": filled})
 
 
 def _primary_node_victim(noun: str) -> Victim:
@@ -128,8 +130,8 @@ def _primary_node_victim(noun: str) -> Victim:
     )
     return Victim(
         f"the node of the primary {member_of(noun)}",
-        losses={"loses its power": powered_off},
-        troubles={"is cut off from the network": partitioned},
+        one_off_faults={"loses its power": powered_off},
+        timed_faults={"is cut off from the network": partitioned},
     )
 
 
@@ -140,7 +142,7 @@ def _one_replica_victim(noun: str) -> Victim:
         noun,
         Whom.REPLICA,
         lose=incident_action(lose_replicas, noun, Whom.REPLICA),
-        hang=incident_action(freeze_follower, noun, ReplicaRole.SYNCHRONOUS),
+        hang=incident_action(freeze_replica, noun, ReplicaRole.SYNCHRONOUS),
     )
     return replace(victim, why_not_in_store=_why_no_replica)
 
@@ -166,7 +168,7 @@ def _all_members_victim(noun: str) -> Victim:
         hang=incident_action(freeze_members, noun, Whom.ALL),
     )
     restart = run(restart_all_members, noun).hitting(_declare_store_fault(noun, means.DELETE, Whom.ALL))
-    return replace(victim, losses={**victim.losses, RESTARTED: restart, SHUT_DOWN: restart})
+    return replace(victim, one_off_faults={**victim.one_off_faults, RESTARTED: restart, SHUT_DOWN: restart})
 
 
 def _any_member_victim(noun: str) -> Victim:
@@ -219,7 +221,7 @@ def _new_primary_victim(noun: str) -> Victim:
 
     return Victim(
         f"the new primary {member_of(noun)}",
-        losses={"crashes": lose(PodLoss.CRASH), "is killed without warning": lose(PodLoss.KILL)},
+        one_off_faults={"crashes": lose(PodLoss.CRASH), "is killed without warning": lose(PodLoss.KILL)},
     )
 
 
@@ -230,13 +232,13 @@ def _single_replica_victims(noun: str) -> list[Victim]:
     """
 
     def frozen(role: ReplicaRole) -> VictimAction:
-        return incident_action(freeze_follower, noun, role).hitting(
+        return incident_action(freeze_replica, noun, role).hitting(
             _declare_store_fault(noun, means.FREEZE, Whom.REPLICA)
         )
 
     return [
-        Victim(f"the first replica of the {noun}", troubles={HANGS: frozen(ReplicaRole.SYNCHRONOUS)}),
-        Victim(f"the second replica of the {noun}", troubles={HANGS: frozen(ReplicaRole.OTHER)}),
+        Victim(f"the first replica of the {noun}", timed_faults={HANGS: frozen(ReplicaRole.SYNCHRONOUS)}),
+        Victim(f"the second replica of the {noun}", timed_faults={HANGS: frozen(ReplicaRole.OTHER)}),
     ]
 
 
@@ -249,7 +251,7 @@ def _declare_store_fault(noun: str, fault_means: Means, whom: Whom, seconds: flo
 
     def select_store(system: Installation) -> Sequence[str]:
         store = system.store(noun)
-        # A store without a leader has no roles, so a fault that is aimed by role is neither listed nor allowed.
+        # A store without a primary has no roles, so a fault that is aimed by role is neither listed nor allowed.
         if whom not in (Whom.ONE, Whom.ALL) and not store.entry.has_leader:
             raise Unknown(f"the {noun} has no primary")
         return [store.name]
@@ -260,7 +262,7 @@ def _declare_store_fault(noun: str, fault_means: Means, whom: Whom, seconds: flo
 # Lost members
 
 
-def lose_leader(world: World, noun: str, loss: PodLoss) -> Failover:
+def lose_primary(world: World, noun: str, loss: PodLoss) -> Failover:
     """Crash, kill or restart the primary under traffic."""
     incident = prepare_failover(world, noun)
     return _inject_primary_loss(incident, loss)
@@ -269,13 +271,13 @@ def lose_leader(world: World, noun: str, loss: PodLoss) -> Failover:
 def _inject_primary_loss(incident: Failover, loss: PodLoss) -> Failover:
     """Take down the primary. Raise Skipped if clients would have no way to reach its replacement pod."""
     store = incident.store
-    incident.once = True
-    if loss != PodLoss.CRASH and not (store.entry.failover or store.entry.way_in):
+    incident.expects_one_successor = True
+    if loss != PodLoss.CRASH and not (store.entry.failover or store.entry.client_service):
         raise Skipped(
             f"the profile names no Service for the {incident.noun}, so a replacement pod would be unreachable"
         )
     budget = recovery_budget.NOT_DERIVED if loss == PodLoss.SHUTDOWN else incident.budget("restart")
-    return incident.strike(store.lost(incident.leader, loss), budget)
+    return incident.inject(store.lost(incident.primary, loss), budget)
 
 
 def crash(world: World, noun: str) -> None:
@@ -312,10 +314,10 @@ def lose_replicas(world: World, noun: str, whom: Whom, loss: PodLoss) -> Failove
         raise Unknown(f"the {noun} has no replica: {incident.before}")
     incident.missing = "missing after the failure"
     if whom is Whom.REPLICAS:
-        return incident.strike(simultaneous_loss({incident.store: replicas}, loss), hit=replicas)
+        return incident.inject(simultaneous_loss({incident.store: replicas}, loss), hit=replicas)
     target, *others = replicas
     incident.remaining = others[0] if others else None
-    return incident.strike(incident.store.lost(target, loss), hit=[target])
+    return incident.inject(incident.store.lost(target, loss), hit=[target])
 
 
 def _replicas_synchronous_first(incident: Failover) -> list[Pod]:
@@ -328,9 +330,9 @@ def lose_member(world: World, noun: str, loss: PodLoss) -> Incident:
     incident = prepare_store_incident(world, noun)
     store = find_any_store(world.installation, noun)
     pod = store.member_to_lose()
-    if isinstance(incident, Failover) and pod.name == incident.leader.name:
+    if isinstance(incident, Failover) and pod.name == incident.primary.name:
         return _inject_primary_loss(incident, loss)
-    return incident.strike(store.lost(pod, loss), hit=[pod])
+    return incident.inject(store.lost(pod, loss), hit=[pod])
 
 
 def lose_successor(world: World, loss: PodLoss) -> SecondFailure:
@@ -354,7 +356,7 @@ def lose_all_members(world: World, noun: str, loss: PodLoss) -> Incident:
     store = find_any_store(world.installation, noun)
     members = store.ready_pods()
     fault = simultaneous_loss({store: members}, loss)
-    return incident.strike(fault, recovery_budget.startup_budget(), members)
+    return incident.inject(fault, recovery_budget.startup_budget(), members)
 
 
 def restart_all_members(world: World, noun: str) -> None:
@@ -380,7 +382,7 @@ def freeze(world: World, noun: str, whom: Whom, seconds: float) -> Failover:
     _require_supported(whom, supported=(Whom.PRIMARY, Whom.REPLICAS))
     incident = prepare_failover(world, noun)
     store = incident.store
-    pods = [incident.leader] if whom is Whom.PRIMARY else store.followers()
+    pods = [incident.primary] if whom is Whom.PRIMARY else store.followers()
     if not pods:
         raise Unknown(f"the {noun} has no replica: {incident.before}")
     fault = store.freeze_fault(pods, seconds)
@@ -390,7 +392,7 @@ def freeze(world: World, noun: str, whom: Whom, seconds: float) -> Failover:
         and isinstance(store, AwaitsWorstMoment)
     ):
         fault.timing = store.await_worst_moment
-    return incident.strike(fault, incident.budget("takeover"), pods)
+    return incident.inject(fault, incident.budget("takeover"), pods)
 
 
 def freeze_members(world: World, noun: str, whom: Whom, seconds: float) -> Incident:
@@ -400,7 +402,7 @@ def freeze_members(world: World, noun: str, whom: Whom, seconds: float) -> Incid
     store = find_any_store(world.installation, noun)
     pods = store.ready_pods() if whom is Whom.ALL else [store.member_to_lose()]
     budget = incident.budget("takeover") if isinstance(incident, Failover) else recovery_budget.NOT_DERIVED
-    return incident.strike(store.freeze_fault(pods, seconds), budget, pods)
+    return incident.inject(store.freeze_fault(pods, seconds), budget, pods)
 
 
 def freeze_only_member(world: World, noun: str, seconds: float) -> None:
@@ -410,7 +412,7 @@ def freeze_only_member(world: World, noun: str, seconds: float) -> None:
     inject(world, store.freeze_fault(members, seconds), members)
 
 
-def freeze_follower(world: World, noun: str, role: ReplicaRole, seconds: float) -> Failover:
+def freeze_replica(world: World, noun: str, role: ReplicaRole, seconds: float) -> Failover:
     """Freeze one replica for `seconds`: the synchronous one or another one, depending on `role`.
 
     If the store has no synchronous replica, the first replica by name stands in for it.
@@ -425,7 +427,7 @@ def freeze_follower(world: World, noun: str, role: ReplicaRole, seconds: float) 
     target = candidates[-1]
     incident.remaining = next((pod for pod in replicas if pod is not target), None)
     fault = incident.store.freeze_fault([target], seconds)
-    return incident.strike(fault, incident.budget("lost replica"), [target])
+    return incident.inject(fault, incident.budget("lost replica"), [target])
 
 
 # Disks, networks and nodes
@@ -436,18 +438,18 @@ def fill_volume(world: World, noun: str, seconds: float) -> Failover:
     incident = prepare_failover(world, noun)
     incident.shows_late = True
     make_fault = disturbances.full_volume(seconds)
-    fault = make_fault(incident.store, [incident.leader])
-    return incident.strike(fault, incident.budget("restart"))
+    fault = make_fault(incident.store, [incident.primary])
+    return incident.inject(fault, incident.budget("restart"))
 
 
-def disturb_leader(world: World, noun: str, make: disturbances.FaultFactory) -> Failover:
+def disturb_primary(world: World, noun: str, make: disturbances.FaultFactory) -> Failover:
     """Drop or delay packets of the primary's pod, with the fault that `make` builds."""
     incident = prepare_failover(world, noun)
     incident.missing = _MISSING_AFTER_NETWORK_FAULT
-    fault = make(incident.store, [incident.leader])
+    fault = make(incident.store, [incident.primary])
     is_isolated = isinstance(fault, PodsCutOff) and fault.isolating
     budget = incident.budget("takeover") if is_isolated else recovery_budget.NOT_DERIVED
-    return incident.strike(fault, budget)
+    return incident.inject(fault, budget)
 
 
 def disturb_member(world: World, noun: str, make: disturbances.FaultFactory) -> Incident:
@@ -456,13 +458,13 @@ def disturb_member(world: World, noun: str, make: disturbances.FaultFactory) -> 
     store = find_any_store(world.installation, noun)
     incident.missing = _MISSING_AFTER_NETWORK_FAULT
     pods = [store.member_to_lose()]
-    return incident.strike(make(store, pods), hit=pods)
+    return incident.inject(make(store, pods), hit=pods)
 
 
 def power_off_primary_node(world: World, noun: str) -> Failover:
     """Power off the primary's node."""
     incident = prepare_failover(world, noun)
-    fault = node_loss_fault(world, incident.leader.node, NODE_BACK_S, NodeFailure.POWER_OFF)
+    fault = node_loss_fault(world, incident.primary.node, NODE_BACK_S, NodeFailure.POWER_OFF)
     return _inject_node_fault(incident, fault)
 
 
@@ -470,16 +472,16 @@ def partition_primary_node(world: World, noun: str, seconds: float) -> Failover:
     """Cut the primary's node off from the other nodes, in both directions."""
     incident = prepare_failover(world, noun)
     incident.missing = "missing after the network partition ended"
-    fault = node_loss_fault(world, incident.leader.node, seconds, NodeFailure.CUT_OFF)
+    fault = node_loss_fault(world, incident.primary.node, seconds, NodeFailure.CUT_OFF)
     return _inject_node_fault(incident, fault)
 
 
 def _inject_node_fault(incident: Failover, fault: Fault) -> Failover:
     """Inject a fault into the primary's node, and record which pods it may restart."""
-    node = incident.leader.node
+    node = incident.primary.node
     affected_pods = affected_by_loss_of(incident.system, node)
     incident.causes = [*incident.causes, *incident.node_loss_risks(node)]
-    return incident.strike(fault, incident.budget("lost node"), affected_pods)
+    return incident.inject(fault, incident.budget("lost node"), affected_pods)
 
 
 # Switchovers
@@ -497,8 +499,8 @@ def request_switchover(world: World, noun: str) -> Failover:
     for pod in incident.store.ready_pods():
         if synchronous == [pod.name]:
             successor = pod.name
-    fault = switchover_fault(incident.store, incident.leader, successor, awaited=False)
-    return incident.strike(fault, incident.budget("switchover"))
+    fault = switchover_fault(incident.store, incident.primary, successor, awaited=False)
+    return incident.inject(fault, incident.budget("switchover"))
 
 
 def move_primary_off_control_plane(world: World) -> None:
@@ -530,16 +532,18 @@ def switch_over_avoiding(world: World, avoided: set[str]) -> None:
     database = store_of(world.installation, DATABASE)
     if not injector(world).has_injected:  # the same check as before a failover
         require_one_primary(world, database)
-    leader = database.leading_pod()
+    primary = database.leading_pod()
     synchronous = synchronous_replicas(database)
     candidates = [pod for pod in database.followers() if pod.node not in avoided]
     if synchronous:
         candidates = [pod for pod in candidates if pod.name in synchronous]
     if not candidates:
-        raise Unknown(f"the primary {leader.name} is on {leader.node}, and no member on a suitable node can take over")
+        raise Unknown(
+            f"the primary {primary.name} is on {primary.node}, and no member on a suitable node can take over"
+        )
 
-    fault = switchover_fault(database, leader, candidates[0].name, awaited=True)
-    injector(world).inject_once(fault, [leader])
+    fault = switchover_fault(database, primary, candidates[0].name, awaited=True)
+    injector(world).inject_once(fault, [primary])
 
     database.await_rejoin(world, FULL_RECOVERY_S)
     all_respond: ComplaintMatcher[list[str]] = without_complaints("a response from every pod", list)

@@ -46,7 +46,7 @@ class InspectedMembers:
     store: BaseStore
 
 
-def has_one_leader() -> ComplaintMatcher[Leadership]:
+def has_one_primary() -> ComplaintMatcher[Leadership]:
     """Match if all members and the failover manager agree on one primary."""
     return without_complaints("one primary that all sources agree on", lambda leadership: leadership.disputes)
 
@@ -70,7 +70,7 @@ def require_one_primary(world: World, store: Store, on_poll: Callable[[Leadershi
         return leadership
 
     reason = "The servers do not agree on a single primary"
-    world.eventually(poll, has_one_leader(), limits.at_rest, reason, lasting=steady_seconds, pause=pause)
+    world.eventually(poll, has_one_primary(), limits.at_rest, reason, lasting=steady_seconds, pause=pause)
 
 
 def require_one_primary_under_traffic(world: World, store: Store) -> None:

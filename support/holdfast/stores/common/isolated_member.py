@@ -107,7 +107,7 @@ def require_confirmations_stop(world: World, noun: str, limit: float) -> None:
     _require_member_was_hit(incident, writer, noun)
     attempts = _collect_writes_during_partition(world, incident, writer, limit)
 
-    role = "primary" if incident.leader and incident.leader.name == writer.member_name else "member"
+    role = "primary" if incident.primary and incident.primary.name == writer.member_name else "member"
     partition_start = Moment(incident.fault_started_at, incident.injected_at)
     writes = IsolatedWrites(attempts, partition_start, record_causes(world, writer.causes), role)
     _attach_write_summary(writer, writes, limit)
@@ -130,8 +130,8 @@ def require_confirmations_stop(world: World, noun: str, limit: float) -> None:
 def _require_member_was_hit(incident: Incident, writer: MemberWriter, noun: str) -> None:
     """Raise Unknown unless the fault hit exactly the member that the writer is connected to."""
     hit_pods = [pod.name for pod in incident.affected_pods]
-    if not hit_pods and incident.leader:
-        hit_pods = [incident.leader.name]
+    if not hit_pods and incident.primary:
+        hit_pods = [incident.primary.name]
     if hit_pods != [writer.member_name] or (isinstance(incident, Failover) and incident.noun != noun):
         raise Unknown(
             f"the fault hit {', '.join(hit_pods) or 'no pod'}, but the writer is connected to {writer.member_name}"

@@ -131,20 +131,20 @@ def read_everywhere(incident: Incident, noun: str = DATABASE) -> ReadBack:
     except (Broken, Unknown) as error:
         if isinstance(store, Store) and not places_to_read(store, traffic):
             with contextlib.suppress(*RETRIED_ERRORS):
-                read = _read_leader(incident, store)
+                read = _read_primary(incident, store)
                 if any(verdict.lost for verdict in read.verdicts):
                     return read
         headline = f"the {noun} did not recover in time, so not all of its data could be read back"
         raise Unknown(Explanation(headline).followed_by(explanation_of(error))) from error
 
 
-def read_at_leader(incident: Incident) -> ReadBack:
+def read_at_primary(incident: Incident) -> ReadBack:
     """Read the test writes back from the primary, or from the store's queues or topics if it has any."""
     noun = incident.noun if isinstance(incident, Failover) else DATABASE
     store = find_any_store(incident.system, noun)
     if places_to_read(store, incident.traffic):
         return read_everywhere(incident, noun)
-    return _read_leader(incident, store)
+    return _read_primary(incident, store)
 
 
 def compare_with_listed_rows(incident: Incident, place: str, rows: Callable[[], Iterable[StoredRow]]) -> ReadBack:
@@ -186,10 +186,10 @@ def _stop_writers(incident: Incident, store: BaseStore) -> None:
         recovery.record_missed_limit(_REJOIN_LIMIT_S)
 
 
-def _read_leader(incident: Incident, store: BaseStore) -> ReadBack:
+def _read_primary(incident: Incident, store: BaseStore) -> ReadBack:
     """Read the test writes back from the primary only."""
-    leader = ReadPlace("the primary", lambda: read_member(store, store.leading_pod(), incident.traffic))
-    return _read_and_compare(incident, [leader])
+    primary = ReadPlace("the primary", lambda: read_member(store, store.leading_pod(), incident.traffic))
+    return _read_and_compare(incident, [primary])
 
 
 def _read_all_places(incident: Incident, store: BaseStore, noun: str) -> ReadBack:
@@ -393,4 +393,4 @@ def _describe_losses_by_endpoint(incident: Incident, read: ReadBack) -> list[str
     if not lost_ids or not isinstance(incident, Failover):
         return []
     lost_by_probe = Counter(client_of(write_id) for write_id in lost_ids)
-    return [f"lost {incident.traffic.all_titles[probe]}: {lost_by_probe[probe]}" for probe in incident.ways]
+    return [f"lost {incident.traffic.all_titles[probe]}: {lost_by_probe[probe]}" for probe in incident.writer_probes]

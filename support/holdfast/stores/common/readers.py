@@ -121,7 +121,7 @@ def _require_recovery(world: World, noun: str, limit: float, *, sent_after: floa
         )
         PublishedOutage("readers", pause.lower, upper_bound, float(limit), reads, one_of_several=True).attach()
     reason = f"Readers of the {noun} did not get messages again in time: {judged.verdict.reason}"
-    expect(judged, keeps_the_promise(f"new messages within {limit:g} s", figure_told=True), reason)
+    expect(judged, keeps_the_promise(f"new messages within {limit:g} s", value_in_headline=True), reason)
 
 
 def _await_deliveries(incident: Incident, limit: float, sent_after: float, within: float) -> None:

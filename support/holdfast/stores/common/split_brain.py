@@ -64,7 +64,7 @@ def find_split_brain_evidence(world: World) -> list[str]:
     incident.end_and_await_rejoin()
     judged = judge_one_at_a_time(incident)
     evidence = list(keeps_the_promise("only one member confirms writes at a time").complaints(judged))
-    if incident.once:
+    if incident.expects_one_successor:
         evidence += check_single_successor(incident)
 
     was_overdue = recovery_tracker_of(world).missed_limit_s
@@ -104,7 +104,7 @@ def judge_one_at_a_time(incident: Failover) -> ExplainedVerdict:
 
     @cache
     def nothing_lost() -> bool:
-        verdicts = ledger.read_at_leader(incident).verdicts
+        verdicts = ledger.read_at_primary(incident).verdicts
         return bool(verdicts) and not any(verdict.lost for verdict in verdicts)
 
     judged = ExplainedVerdict(checker.judge(history, nothing_lost), incident.data_loss_causes(), figures)

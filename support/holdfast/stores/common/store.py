@@ -1,4 +1,4 @@
-"""`Store` and `PartitionedStore`: what a store with a leader adds to `BaseStore`."""
+"""`Store` and `PartitionedStore`: what a store with a primary adds to `BaseStore`."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ _SECOND_PRIMARY_POLL_S = 1.0
 class Leadership:
     """Which member is the primary at one moment, according to all members and their failover manager."""
 
-    seen: str  # a summary for messages
+    summary: str  # a summary for messages
     disputes: Sequence[Complaint]  # why it is not certain that there is exactly one primary
     copies: int  # the number of replicas
     gaps: Sequence[Complaint]  # what keeps a replica from taking over
@@ -41,7 +41,7 @@ class Leadership:
     silent: Sequence[str] | None = None  # the members that did not respond; None if the store does not report them
 
     def __str__(self) -> str:
-        return self.seen
+        return self.summary
 
 
 class Store(BaseStore):
@@ -74,8 +74,8 @@ class Store(BaseStore):
 
     def followers(self) -> list[Pod]:
         """Return the ready replicas."""
-        leader = self.leading_pod()
-        return [pod for pod in self.ready_pods() if pod.uid != leader.uid]
+        primary = self.leading_pod()
+        return [pod for pod in self.ready_pods() if pod.uid != primary.uid]
 
     def has_primary_among(self, pods: Sequence[Pod]) -> bool:
         """Return whether one of these pods is the primary. Raise Unknown if the store has none."""
@@ -106,14 +106,14 @@ class Store(BaseStore):
 
     def caught_up_members(self, world: World) -> list[Pod]:
         """Wait until the replicas have caught up, and return the primary followed by them."""
-        leader = self.leading_pod()
-        replicas = [pod for pod in self.holders() if pod.uid != leader.uid]
-        self.await_caught_up(world, leader, replicas)
-        return [leader, *replicas]
+        primary = self.leading_pod()
+        replicas = [pod for pod in self.holders() if pod.uid != primary.uid]
+        self.await_caught_up(world, primary, replicas)
+        return [primary, *replicas]
 
-    def await_caught_up(self, world: World, leader: Pod, replicas: Sequence[Pod]) -> None:
+    def await_caught_up(self, world: World, primary: Pod, replicas: Sequence[Pod]) -> None:
         """Wait until the replicas have applied all that the primary has. The writers have stopped by now."""
-        del leader, replicas
+        del primary, replicas
         self.await_return(world)
 
     def require_no_second_primary(self, seconds: float) -> None:
@@ -155,7 +155,7 @@ class PartitionedStore(Store):
         first = next(iter(partitions))
         return replace(
             partitions[first],
-            seen="; ".join(summaries),
+            summary="; ".join(summaries),
             disputes=disputes,
             gaps=gaps,
             partition=first,
@@ -164,9 +164,9 @@ class PartitionedStore(Store):
 
     def has_primary_among(self, pods: Sequence[Pod]) -> bool:
         """Return whether one of the pods leads a partition. If a leader is unknown, assume that one does."""
-        leaders = [state.leader for state in self.leaderships(Deadline(MEMBER_QUERY_TIMEOUT_S)).values()]
+        primaries = [state.leader for state in self.leaderships(Deadline(MEMBER_QUERY_TIMEOUT_S)).values()]
         names = {pod.name for pod in pods}
-        return not leaders or any(leader is None or leader.name in names for leader in leaders)
+        return not primaries or any(primary is None or primary.name in names for primary in primaries)
 
 
 def store_of(system: Installation, noun: str) -> Store:
@@ -187,11 +187,11 @@ def synchronous_replicas(store: Store) -> list[str]:
     return store.synchronous() if isinstance(store, ReportsSynchronousReplicas) else []
 
 
-def switchover_fault(store: Store, leader: Pod, candidate: str, *, awaited: bool) -> Fault:
-    """Return a fault that asks the primary `leader` to hand over to the member named `candidate`.
+def switchover_fault(store: Store, primary: Pod, candidate: str, *, awaited: bool) -> Fault:
+    """Return a fault that asks `primary` to hand over to the member named `candidate`.
 
     With `awaited`, injecting it waits for the handover. Raise Unknown if the store does not support switchovers.
     """
     if not isinstance(store, SwitchesOver):
         raise Unknown(f"holdfast cannot ask {the(store.name)} for a switchover")
-    return store.switchover(leader, candidate, awaited=awaited)
+    return store.switchover(primary, candidate, awaited=awaited)

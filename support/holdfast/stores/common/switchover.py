@@ -27,7 +27,7 @@ class Switchover(BaseFault, NothingToRevert):
     spec = SWITCHOVER_SPEC
 
     store: Store
-    leader: Pod
+    primary: Pod
     candidate: Pod
     ask: Callable[[], None]
     awaited: bool
@@ -39,12 +39,12 @@ class Switchover(BaseFault, NothingToRevert):
 
     @property
     def aimed_at(self) -> Sequence[str]:
-        return [self.leader.name]
+        return [self.primary.name]
 
     @property
     def target(self) -> str:
         """The old and the new primary, as a phrase for the report."""
-        return f"leader {self.leader.name} to {self.candidate.name}"
+        return f"leader {self.primary.name} to {self.candidate.name}"
 
     def precheck(self, cluster: Cluster) -> str:
         """Return a sentence that names the current primary. Raise Unknown if there is none."""
@@ -60,12 +60,12 @@ class Switchover(BaseFault, NothingToRevert):
         """Return the evidence of the switchover. With `awaited`, first wait until the candidate is the primary."""
         del cluster
 
-        def leader_name(deadline: Deadline) -> str:
-            leader = self.store.leadership(deadline).leader
-            return leader.name if leader else ""
+        def primary_name(deadline: Deadline) -> str:
+            primary = self.store.leadership(deadline).leader
+            return primary.name if primary else ""
 
         if self.awaited:
             wait_for_evidence(
-                leader_name, equal_to(self.candidate.name), within, "The candidate did not become the primary"
+                primary_name, equal_to(self.candidate.name), within, "The candidate did not become the primary"
             )
-        return f"{self.leader.name} accepted the request to switch over to {self.candidate.name}"
+        return f"{self.primary.name} accepted the request to switch over to {self.candidate.name}"

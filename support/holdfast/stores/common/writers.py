@@ -26,7 +26,7 @@ class EndpointWriters(Writers):
     def start(
         cls,
         store: BaseStore,
-        ways: Sequence[WriteEndpoint],
+        write_endpoints: Sequence[WriteEndpoint],
         probe: Callable[[WriteEndpoint, str, float], ProbeSpec],
         *,
         ledger: str,
@@ -35,7 +35,7 @@ class EndpointWriters(Writers):
         left: Sequence[Spec] = (),
         seconds: float = MAX_PROBE_RUN_S,
     ) -> Self:
-        """Start one test writer for each of the store's endpoints in `ways`, for at most `seconds`.
+        """Start one test writer for each of the store's endpoints in `write_endpoints`, for at most `seconds`.
 
         `probe` builds a writer from its endpoint, name and rate. The first writer is named `leading`, and `ledger`
         names the test data. `rate` is the total of writes per second. `left` has the queries that remove the test data
@@ -44,7 +44,7 @@ class EndpointWriters(Writers):
         for missed in unmeasured_endpoints(store):
             attach_caveat(f'The store "{store.name}": {missed}. To measure it, add it to `writes_to` in the profile.')
         endpoints: dict[str, WriteEndpoint] = {}
-        for number, endpoint in enumerate(ways, 1):
+        for number, endpoint in enumerate(write_endpoints, 1):
             name = leading if number == 1 else f"way-{number}"
             endpoints[name] = endpoint
         rate_per_writer = store.system.cap_rate(rate) / len(endpoints)

@@ -75,6 +75,6 @@ class KafkaSection(StoreSection):
         return self
 
     @property
-    def way_in(self) -> str:
+    def client_service(self) -> str:
         """The name of the bootstrap Service, or an empty string if the profile has none."""
         return next(iter(self.services), "")

@@ -110,19 +110,19 @@ class MongoSection(StoreSection):
         return name
 
     @property
-    def way_in(self) -> str:
+    def client_service(self) -> str:
         """The Service of a standalone server. Empty for a replica set, whose drivers connect to the members."""
         return "" if self.failover else next(iter(self.services), "")
 
     @property
     def is_reached_by_pod_ip(self) -> bool:
         """Whether this is a standalone server without a Service. A replica set advertises its members' host names."""
-        return self.has_pods and not (self.failover or self.way_in)
+        return self.has_pods and not (self.failover or self.client_service)
 
     @property
     def service_port(self) -> int:
         """The port of the Service through which a standalone server is reached."""
-        ports = self.services[self.way_in]
+        ports = self.services[self.client_service]
         return self.port if self.port in ports else min(ports)
 
     @property

@@ -169,9 +169,9 @@ class MongoDB(
         """Raise Skipped if the account may not make the primary step down, or if no secondary is electable."""
         require_step_down_possible(self, self.members, self.leading_pod())
 
-    def switchover(self, leader: Pod, candidate: str, *, awaited: bool) -> Fault:
+    def switchover(self, primary: Pod, candidate: str, *, awaited: bool) -> Fault:
         """Return the fault that makes the primary step down. Raise Skipped if the account may not request that."""
-        return step_down(self, self.members, leader, candidate, awaited=awaited)
+        return step_down(self, self.members, primary, candidate, awaited=awaited)
 
     def holders(self) -> list[Pod]:
         """Return the pods that must have every write, which excludes arbiters and delayed members."""
@@ -250,9 +250,9 @@ class MongoDB(
         )
         return start_member_writer(self, traffic, pod, writer)
 
-    def await_caught_up(self, world: World, leader: Pod, replicas: Sequence[Pod]) -> None:
+    def await_caught_up(self, world: World, primary: Pod, replicas: Sequence[Pod]) -> None:
         """Wait until each secondary has finished any rollback and applied the primary's latest write."""
-        super().await_caught_up(world, leader, replicas)
+        super().await_caught_up(world, primary, replicas)
         primary_optime = max(
             (member.last_optime for member in self.fetch_view().members if member.is_primary), default=None
         )
@@ -355,7 +355,7 @@ class MongoDB(
         The members of a replica set are reached by the host names that the set advertises.
         """
         namespace = self.system.namespace
-        if service := self.entry.way_in:
+        if service := self.entry.client_service:
             return {primary.pod.name: with_port(f"{service}.{namespace}", self.entry.service_port)}
         if not self.entry.failover:
             return {primary.pod.name: self.members.address(primary.pod)}

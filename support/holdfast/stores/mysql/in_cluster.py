@@ -150,7 +150,9 @@ class InClusterMysql(
         view = self.fetch_view()
         if not self.system.profile.why_no_test_data_in(self.name):
             table.MysqlTestTable(self.client, view.members)  # only checks that the table could be created
-        return list(filter(None, (self._check_write_endpoint(endpoint, view) for endpoint in self.entry.ways)))
+        return list(
+            filter(None, (self._check_write_endpoint(endpoint, view) for endpoint in self.entry.write_endpoints))
+        )
 
     def _check_write_endpoint(self, endpoint: WriteEndpoint, view: MysqlView) -> str:
         """Return a message if the endpoint does not lead to a writable member, or else an empty string."""
@@ -172,7 +174,7 @@ class InClusterMysql(
         reason = "the database is not healthy, so holdfast did not create its test table"
         await_no_problems(self.unsettled, MEMBER_QUERY_TIMEOUT_S, reason)
         view = self.fetch_view()
-        main_endpoint = self.entry.ways[0]
+        main_endpoint = self.entry.write_endpoints[0]
         test_table = self._table = table.MysqlTestTable(self.client, view.members)
         self._risks_before_fault = self.risks(Deadline(MEMBER_QUERY_TIMEOUT_S))
         test_table.create_table(view.ip(self.writable_members(view)[0]), self._writable_member_ips)
@@ -188,7 +190,7 @@ class InClusterMysql(
         cleanup_requests = [test_table.cleanup_request(self._endpoint_host(main_endpoint), main_endpoint.port)]
         return EndpointWriters.start(
             self,
-            self.entry.ways,
+            self.entry.write_endpoints,
             writer_spec,
             ledger=test_table.ledger,
             leading=DIRECT,

@@ -57,7 +57,7 @@ class MysqlSection(EndpointsSection):
             raise ValueError("a Galera cluster has no primary to replace: set only one of `galera` and `failover_by`")
         if self.failover_by and self.min_pods < 2:
             raise ValueError("`failover_by` needs a replica to promote: set `replicas` to the number of members")
-        if self.has_pods and not self.ways:
+        if self.has_pods and not self.write_endpoints:
             raise ValueError("set `service` to the Service through which applications write")
         return self
 
@@ -80,6 +80,6 @@ class MysqlSection(EndpointsSection):
         return self.failover_by or (self.galera and self.min_pods > 1)
 
     @property
-    def way_in(self) -> str:
+    def client_service(self) -> str:
         """The name of the first endpoint through which applications write, or an empty string."""
-        return next((endpoint.name for endpoint in self.ways), "")
+        return next((endpoint.name for endpoint in self.write_endpoints), "")

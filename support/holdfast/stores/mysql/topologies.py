@@ -129,9 +129,9 @@ class SinglePrimaryMysql(InClusterMysql, Store, NeedsBootstrap, ReportsOtherRisk
                 findings += rules.detect_writable_replica(member)
         return findings
 
-    def await_caught_up(self, world: World, leader: Pod, replicas: Sequence[Pod]) -> None:
+    def await_caught_up(self, world: World, primary: Pod, replicas: Sequence[Pod]) -> None:
         """Wait until the replicas have rejoined and applied all of the primary's writes."""
-        super().await_caught_up(world, leader, replicas)
+        super().await_caught_up(world, primary, replicas)
         if replicas:
             self.await_replication(
                 world.suite.limits.rejoin, "the replicas did not catch up, so their data was not checked"

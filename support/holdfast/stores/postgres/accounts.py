@@ -44,7 +44,7 @@ class PostgresBase(BaseStore, ReportsConnectionLimits):
 
     @property
     @abstractmethod
-    def leader_address(self) -> str:
+    def primary_address(self) -> str:
         """The host name at which clients reach the primary, followed by `:<port>` if that differs from `port`."""
 
     @abstractmethod
@@ -53,7 +53,7 @@ class PostgresBase(BaseStore, ReportsConnectionLimits):
 
     def connection_limits(self) -> Sequence[ConnectionLimit]:
         """Return the limits of the primary, and of the writers' role and database."""
-        return read_limits(self.writer_sql, self.leader_address)
+        return read_limits(self.writer_sql, self.primary_address)
 
     @property
     def port(self) -> int:
@@ -86,7 +86,7 @@ class PostgresBase(BaseStore, ReportsConnectionLimits):
     @property
     def ledger_table(self) -> PostgresLedgerTable:
         """holdfast's test table on the primary."""
-        return PostgresLedgerTable(self.writer_sql, self.leader_address, self.entry.account.table_schema)
+        return PostgresLedgerTable(self.writer_sql, self.primary_address, self.entry.account.table_schema)
 
     def require_unused_test_table(self) -> None:
         """Raise Refusal if two runs would share the test table. Raises SqlError.

@@ -23,7 +23,7 @@ class BySql:
     def __init__(self, database: Store) -> None:
         self._database = database
 
-    def leader(self, address: Json) -> str:
+    def recorded_primary(self, address: Json) -> str:
         """Return an empty string, because there is no leader record that names the primary."""
         del address
         return ""
@@ -41,7 +41,7 @@ class BySql:
         """Return no names, because only a failover manager could report which members are stopped."""
         return ()
 
-    def demand_access(self, pods: Sequence[Pod], errors: Mapping[str, str]) -> None:
+    def require_access(self, pods: Sequence[Pod], errors: Mapping[str, str]) -> None:
         """Do nothing, because there is no manager API that could deny access."""
 
     def settings(self) -> Mapping[str, Any]:
@@ -61,7 +61,7 @@ class BySql:
         """Return an empty list, because changes of primary are not recorded."""
         return []
 
-    def handover(self, leader: Pod, candidate: str, *, awaited: bool) -> Fault:
+    def handover(self, primary: Pod, candidate: str, *, awaited: bool) -> Fault:
         """Raise Unknown, because a switchover cannot be requested through SQL."""
-        del leader, candidate, awaited
+        del primary, candidate, awaited
         raise Unknown(f"holdfast cannot request a switchover of the {self._database.name}")

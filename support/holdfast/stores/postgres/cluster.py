@@ -52,7 +52,7 @@ from holdfast.stores.postgres.view import (
     find_primary_disagreements,
     find_replica_problems,
     find_sync_problems,
-    follow_one_leader,
+    follow_one_primary,
     synchronous_replica_names,
 )
 
@@ -111,7 +111,7 @@ class Postgres(
         return self.entry.failover.roles if self.entry.failover else ("", "", "")
 
     @property
-    def leader_address(self) -> str:
+    def primary_address(self) -> str:
         """The host name at which clients reach the primary, with its port if that differs from the members'."""
         return self.address_of(self.entry.primary_endpoint)
 
@@ -150,7 +150,7 @@ class Postgres(
 
         Asynchronous replication is a setting and not a transient state, so it is not listed.
         """
-        matcher = follow_one_leader(self.entry.min_pods - 1)
+        matcher = follow_one_primary(self.entry.min_pods - 1)
         return list(matcher.complaints(self.view(deadline))) if self.roles_affect_health else []
 
     def leadership(self, deadline: Deadline) -> Leadership:
@@ -161,14 +161,14 @@ class Postgres(
         view = self.view(deadline)
         sync_problems = [*find_sync_problems(view), *view.unsafe_durability] if self.entry.failover else []
         replica_problems = [*find_replica_problems(view, self.entry.min_pods - 1), *sync_problems]
-        leader = view.leader.pod if view.leader else None
+        primary = view.primary.pod if view.primary else None
         unresponsive = [member.name for member in view.members if member.error]
         return Leadership(
             str(view),
             find_primary_disagreements(view),
             len(view.members) - 1,
             replica_problems,
-            leader,
+            primary,
             view.timeline,
             silent=unresponsive,
         )
@@ -191,7 +191,7 @@ class Postgres(
         while not view.knows_replication and len(view.write_addresses) < 2 and not deadline.over:
             SYSTEM_CLOCK.sleep(deadline.left(at_most=_PRIMARY_POLL_S))
             view = self.view(deadline)
-        if view.leader is None or not view.knows_replication:
+        if view.primary is None or not view.knows_replication:
             reasons = "; ".join(find_primary_disagreements(view)) or view.replication_error
             raise Unknown(f"the replication state of {self.name} cannot be read from a primary: {reasons}")
         replicas = [member.pod for member in view.members if member.in_recovery]
@@ -205,7 +205,7 @@ class Postgres(
         async_findings = [
             rules.ASYNCHRONOUS.found(problem, passing=not is_configured_async) for problem in find_sync_problems(view)
         ]
-        return self._find_data_loss_risks(view.leader.pod, replicas, async_findings)
+        return self._find_data_loss_risks(view.primary.pod, replicas, async_findings)
 
     def findings(self, deadline: Deadline, only: Stops | None = None) -> list[Finding]:
         """Return the settings that put promises at risk.
@@ -274,12 +274,12 @@ class Postgres(
         replication, replication_error = self._read_replication(address)
         return ClusterView(
             members=self._query_members(),
-            record_leader=recorded_primary,
+            recorded_primary=recorded_primary,
             primary_ip=address,
-            sync_follower=self._synchronous_names(lambda: replication),
+            synchronous_replicas=self._synchronous_names(lambda: replication),
             replication=replication,
             settings=self.settings(),
-            leader_label=self.roles[1],
+            primary_label=self.roles[1],
             unsafe_durability=self._find_unsafe_durability(address) if self.entry.failover else (),
             write_addresses=write_ips,
             proxy_error=proxy_error,
@@ -307,9 +307,9 @@ class Postgres(
         synchronous_names = self.synchronous()
         return sorted(self.followers(), key=lambda pod: pod.name in synchronous_names)
 
-    def switchover(self, leader: Pod, candidate: str, *, awaited: bool) -> Fault:
+    def switchover(self, primary: Pod, candidate: str, *, awaited: bool) -> Fault:
         """Return a fault that requests a switchover to `candidate`. With `awaited`, it fails unless that happens."""
-        return self.manager.handover(leader, candidate, awaited=awaited)
+        return self.manager.handover(primary, candidate, awaited=awaited)
 
     def await_worst_moment(self) -> None:
         """Wait until the primary has just renewed its lease, which is when a failover takes longest.
@@ -351,7 +351,7 @@ class Postgres(
 
     def read_setting_seconds(self, setting: str) -> float:
         """Read a millisecond setting from the primary, and return its value in seconds."""
-        return float(self.sql.value(self.leader_address, _SETTING_SECONDS_SQL, [setting]))
+        return float(self.sql.value(self.primary_address, _SETTING_SECONDS_SQL, [setting]))
 
     def failover_blocked(self) -> str:
         """Return a message if automatic failover is paused, or else an empty string."""
@@ -379,7 +379,7 @@ class Postgres(
         addresses, proxy_error = backends.addresses, ""
         if backends.proxied:
             try:
-                addresses = self.identify_behind_proxy(self._write_service, self.leader_address)
+                addresses = self.identify_behind_proxy(self._write_service, self.primary_address)
             except SqlError as error:
                 endpoint = self.entry.primary_endpoint
                 explain = (
@@ -395,7 +395,7 @@ class Postgres(
                 addresses = []
                 proxy_error = f"no member responds {endpoint.title}: {error.error}"
         if self.keeps_record:
-            return self.manager.leader(backends.endpoints), addresses, proxy_error
+            return self.manager.recorded_primary(backends.endpoints), addresses, proxy_error
         return next((pod.name for pod in self.pods() if [pod.ip] == addresses), ""), addresses, proxy_error
 
     def identify_behind_proxy(self, service: PrimaryService, address: str) -> list[str]:
@@ -438,7 +438,7 @@ class Postgres(
             [member.pod for member in members], errors, down=self.manager.stopped() if may_be_blocked else ()
         )
         responsive = [member for member in members if member.name not in errors]
-        self.manager.demand_access(
+        self.manager.require_access(
             [member.pod for member in responsive], {member.name: member.error for member in responsive if member.error}
         )
         return members
@@ -479,7 +479,7 @@ class Postgres(
         return [risk for setting in settings if (risk := setting.risk())]
 
     def _find_data_loss_risks(
-        self, leader: Pod, replicas: Sequence[Pod], known_risks: Sequence[Complaint] = (), *, replicated: bool = True
+        self, primary: Pod, replicas: Sequence[Pod], known_risks: Sequence[Complaint] = (), *, replicated: bool = True
     ) -> list[Complaint]:
         """Return `known_risks` plus the settings and unlogged tables that can lose confirmed writes.
 
@@ -488,7 +488,7 @@ class Postgres(
         client_for_database = partial(self._sql_as, self._reader, 0)
         manifest_findings = [finding for finding in self.manifest_findings if finding.rule is rules.UNSAFE_AT_START]
         findings, has_hidden_setting = durability.find_durability_risks(
-            client_for_database, leader, replicas, manifest_findings, replicated=replicated
+            client_for_database, primary, replicas, manifest_findings, replicated=replicated
         )
         if has_hidden_setting and not (known_risks or findings):
             raise durability.hidden_setting_error(self.name, self._reader)

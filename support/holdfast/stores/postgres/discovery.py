@@ -237,7 +237,7 @@ def _with_host_list(draft: DiscoveredComponent, mentions: Mentions) -> Discovere
     return replace(
         draft,
         entry={**draft.entry, "writes_to": host_list},
-        ways=[host_list],
+        write_endpoints=[host_list],
         risks=_without_service_finding(draft),
         comments={**draft.comments, "writes_to": host_lists.DRAFT_COMMENT},
     )

@@ -77,7 +77,7 @@ class ServerAddress(Protocol):
 
 def find_durability_risks(
     client_for: Callable[[str], SqlClient],
-    leader: ServerAddress,
+    primary: ServerAddress,
     replicas: Sequence[ServerAddress],
     declared: Sequence[Finding] = (),
     *,
@@ -92,11 +92,11 @@ def find_durability_risks(
     default_promise = "PG-104" if replicated else "PG-111"
     promises = (promise or default_promise,)
     sql = client_for("")
-    databases = list_databases(sql, leader.ip)
+    databases = list_databases(sql, primary.ip)
     settings: list[Setting] = []
     after_restart: list[Finding] = []
-    for pod in (leader, *replicas):
-        server = "the server" if pod is leader else f"the server {pod.name}, a replica"
+    for pod in (primary, *replicas):
+        server = "the server" if pod is primary else f"the server {pod.name}, a replica"
         for setting in read_settings(sql, pod.ip, server):
             is_hidden = setting.value is None
             settings.append(
@@ -107,10 +107,10 @@ def find_durability_risks(
             after_restart.extend(declared)
         else:
             after_restart.extend(rules.detect_unsafe_files(in_files, promises, replicated=replicated))
-    live = list(rules.detect_early_commits(settings, leader.name, promises, replicated=replicated))
+    live = list(rules.detect_early_commits(settings, primary.name, promises, replicated=replicated))
     # Replicas repeat the settings of roles and databases.
     distinct = {finding.text: finding for finding in live or after_restart}
-    findings = [*distinct.values(), *find_unlogged_tables(client_for, leader.ip, databases, promises)]
+    findings = [*distinct.values(), *find_unlogged_tables(client_for, primary.ip, databases, promises)]
     return findings, any(setting.value is None for setting in settings)
 
 

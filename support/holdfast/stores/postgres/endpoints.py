@@ -22,7 +22,7 @@ def check_write_endpoints(database: Postgres) -> list[str]:
     Raise AccessDenied if an endpoint blocks holdfast, or routes to a server of another database.
     """
     entry = database.entry
-    endpoints = dict.fromkeys((entry.primary_endpoint, *entry.ways))
+    endpoints = dict.fromkeys((entry.primary_endpoint, *entry.write_endpoints))
     return list(filter(None, (_check_endpoint(database, endpoint) for endpoint in endpoints)))
 
 

@@ -72,7 +72,7 @@ class ExternalPostgres(PostgresBase, OutsideStore, ReportsOtherRisks):
     promises_at_risk = MappingProxyType({Stops.PRIMARY: "PG-117"})
 
     @property
-    def leader_address(self) -> str:
+    def primary_address(self) -> str:
         return self.address.host
 
     def require_access(self) -> None:
@@ -83,7 +83,7 @@ class ExternalPostgres(PostgresBase, OutsideStore, ReportsOtherRisks):
         """Return which server responds at the address, whether it accepts writes, and its timeline."""
         try:
             (row,) = self.writer_sql.ask(
-                self.leader_address, _IDENTITY_SQL.format(timeline=self._timeline_sql), within=within
+                self.primary_address, _IDENTITY_SQL.format(timeline=self._timeline_sql), within=within
             )
         except SqlError as error:
             denied = authentication.explain_server_rejection(self.name, str(self.address), self.account, error)
@@ -95,7 +95,7 @@ class ExternalPostgres(PostgresBase, OutsideStore, ReportsOtherRisks):
     @cached_property
     def _timeline_sql(self) -> str:
         """The SQL expression for the server's timeline. It yields an empty string if the server cannot report one."""
-        can_read = self.writer_sql.value(self.leader_address, _CAN_READ_TIMELINE, within=_QUERY_TIMEOUT_S)
+        can_read = self.writer_sql.value(self.primary_address, _CAN_READ_TIMELINE, within=_QUERY_TIMEOUT_S)
         return TIMELINE if can_read else _NO_TIMELINE
 
     def try_out(self) -> list[str]:
@@ -116,8 +116,8 @@ class ExternalPostgres(PostgresBase, OutsideStore, ReportsOtherRisks):
         del deadline
         if not self.identity().primary:
             raise Unknown(f"{self.address} does not route to a primary, so the primary's settings cannot be read")
-        is_synchronous = bool(self.sql.value(self.leader_address, _IS_SYNCHRONOUS))
-        server = _Address(str(self.address), self.leader_address)
+        is_synchronous = bool(self.sql.value(self.primary_address, _IS_SYNCHRONOUS))
+        server = _Address(str(self.address), self.primary_address)
         client_for = partial(self._sql_as, self._reader, 0)
         findings, has_hidden_setting = durability.find_durability_risks(
             client_for, server, [], replicated=is_synchronous, promise="PG-117"
@@ -156,7 +156,7 @@ class ExternalPostgres(PostgresBase, OutsideStore, ReportsOtherRisks):
         table.create(ledger_id, self._timeline_sql)
         rate = SLOW_RATE if self.slow_write_seconds else self.rate
         seconds = self.slow_write_seconds or MAX_PROBE_RUN_S
-        probe = writer.direct_probe(system, DIRECT, self.leader_address, ledger_id, system.cap_rate(rate))
+        probe = writer.direct_probe(system, DIRECT, self.primary_address, ledger_id, system.cap_rate(rate))
         probe = replace(probe, server=_SERVER_NAME_SQL, connect_s=_CONNECT_S)
         run = system.observer.start(
             ProbePlan([probe], seconds, [*map(probe.query_spec, table.clean_up_statements(ledger_id))])
@@ -194,7 +194,7 @@ class ExternalPostgres(PostgresBase, OutsideStore, ReportsOtherRisks):
             raise Unknown(f"another run has replaced {self.table} at {self.address}")
         try:
             return ledger.read_writer_rows(
-                self.writer_sql, self.leader_address, _TABLE_ON_PRIMARY.format(self.table), traffic.ledger
+                self.writer_sql, self.primary_address, _TABLE_ON_PRIMARY.format(self.table), traffic.ledger
             )
         except SqlError as error:
             if error.sqlstate in _NO_TABLE:

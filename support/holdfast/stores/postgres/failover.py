@@ -107,30 +107,30 @@ class PostgresFailover(Failover):
         """Return the possible causes of lost writes: problems before the fault, and asynchronous replication."""
         return [*self.causes, *self.blame_async_replication()]
 
-    def extra_endpoints(self, ways: Sequence[MeasuredEndpoint], limit: float) -> Sequence[MeasuredEndpoint]:
+    def extra_endpoints(self, measured: Sequence[MeasuredEndpoint], limit: float) -> Sequence[MeasuredEndpoint]:
         """Return the measurement of holdfast's direct writes if they exceeded `limit` while all endpoints kept it.
 
-        An application with a connection pool can hide that new connections fail. `ways` are the endpoints' results.
+        An application with a connection pool can hide that new connections fail. `measured` are the endpoints' results.
         """
-        if not self.traffic.writes_directly or not all(endpoint.verdict.kept for endpoint in ways):
+        if not self.traffic.writes_directly or not all(endpoint.verdict.kept for endpoint in measured):
             return ()
         direct = self.measure_endpoint(DIRECT, limit)
         if direct.measurement.bounds.lower > limit:
             return [replace(direct, verdict=direct.measurement.judge(limit, _MIN_DIRECT_WRITES))]
         return ()
 
-    def explain(self, seen: Measurement, limit: float) -> Sequence[Complaint]:
+    def explain(self, measurement: Measurement, limit: float) -> Sequence[Complaint]:
         """Return the causes of the downtime: settings, a late application, or a database that stayed down."""
         if not self.traffic.writes_directly:
-            return Failover.explain(self, seen, limit)
+            return Failover.explain(self, measurement, limit)
         causes = list(self.downtime_causes(limit))
-        application = seen.bounds
+        application = measurement.bounds
         direct = self.measure(DIRECT).bounds
-        if endpoint_delays := self.explain_slow_endpoint(seen, limit):
+        if endpoint_delays := self.explain_slow_endpoint(measurement, limit):
             return [*self.causes, *endpoint_delays]
         if self.recovery_budget.seconds < self.injection.fault.seconds <= direct.lower:
             causes.append("no write was confirmed for the whole duration of the fault")
-        if seen.probe not in self.ways and application_lags_database(application, direct, limit):
+        if measurement.probe not in self.writer_probes and application_lags_database(application, direct, limit):
             database_back = direct.worst.recovered_at if direct.worst else self.fault_started_at
             application_back = application.worst.recovered_at if application.worst else self.fault_started_at
             attempts_in_between = []
@@ -147,15 +147,15 @@ class PostgresFailover(Failover):
     def figures(self, limit: float) -> Sequence[tuple[str, str]]:
         """Return the report's rows about the primary before and after the fault, and about the settings."""
         del limit
-        primary_before = ("primary before", f"{self.leader.name} on timeline {self.before.timeline}")
+        primary_before = ("primary before", f"{self.primary.name} on timeline {self.before.timeline}")
         if not self.traffic.writes_directly:
             return [primary_before, *self.settings.lines()]
         direct = self.measure(DIRECT).bounds
-        leader, timeline = self.final_primary()
+        primary, timeline = self.final_primary()
         return [
             ("direct writes interrupted", str(direct)),
             primary_before,
-            ("primary after", f"{leader} on timeline {timeline}"),
+            ("primary after", f"{primary} on timeline {timeline}"),
             *self.settings.lines(),
         ]
 
@@ -182,7 +182,7 @@ def explain_application_lag(attempts: Sequence[Attempt]) -> str:
 
 def read_change(incident: PostgresFailover, deadline: Deadline) -> PrimaryChange:
     """Read the change of primary from the confirmed writes, the members and the manager's history."""
-    former_primary = incident.leader.name
+    former_primary = incident.primary.name
     successors = {write.answered_by for write in incident.writes_after_takeover()} - {former_primary}
     elapsed_s = int(SYSTEM_CLOCK.now() - incident.at)
     # Blame only the settings that explain so long a wait.
@@ -193,7 +193,7 @@ def read_change(incident: PostgresFailover, deadline: Deadline) -> PrimaryChange
     if not incident.planned:
         return change
     view = database.view(deadline)
-    primary = view.leader.name if view.leader else "nobody"
+    primary = view.primary.name if view.primary else "nobody"
     promotions = view.timeline - incident.before.timeline
     return replace(change, current_primary=primary, promotions=promotions, proof=incident.injection.proof)
 

@@ -47,9 +47,9 @@ def freeze_failover_manager(world: World, seconds: float) -> Failover:
     incident = cast(PostgresFailover, prepare_failover(world, _NOUN))
     incident.shows_late = True
     incident.missing = "lost after the supervisor froze"
-    place = world.installation.database.place(incident.leader)
+    place = world.installation.database.place(incident.primary)
     fault = ProcessesFrozen([place], incident.store.processes[:1], seconds)
-    return incident.strike(fault, incident.settings.frozen_supervisor())
+    return incident.inject(fault, incident.settings.frozen_supervisor())
 
 
 def partition_application(world: World, seconds: float) -> Failover:
@@ -78,10 +78,10 @@ def write_to_former_primary(world: World) -> Divergence:
     incident.await_successor()
     ledger = f"hf:{world.installation.run}:own-way-{secrets.token_hex(3)}"  # the suffix keeps scenarios apart
     fault = DatabaseDiverged(
-        database.place(incident.leader), database.account.database, database.table, ledger, _DIVERGING_ROWS
+        database.place(incident.primary), database.account.database, database.table, ledger, _DIVERGING_ROWS
     )
-    ScenarioFaults(world).inject_once(fault, [incident.leader], alongside=True, markers=[incident.traffic.run])
-    return Divergence(incident.leader.name, ledger, _DIVERGING_ROWS)
+    ScenarioFaults(world).inject_once(fault, [incident.primary], alongside=True, markers=[incident.traffic.run])
+    return Divergence(incident.primary.name, ledger, _DIVERGING_ROWS)
 
 
 _MANAGER_FROZEN = incident_action(freeze_failover_manager).hitting(
@@ -95,8 +95,8 @@ _PARTITIONED = incident_action(partition_application).hitting(
 )
 _WITHOUT_API = incident_action(cut_members_off_from_api).hitting(Hit(means.DROP, Whom.ALL, store(_NOUN)))
 VICTIMS = [
-    Victim("Patroni on the primary database", troubles={"hangs": _MANAGER_FROZEN}),
+    Victim("Patroni on the primary database", timed_faults={"hangs": _MANAGER_FROZEN}),
     Victim("the former primary", {"stores unconfirmed writes": _DIVERGED}),
-    Victim("the application", troubles={"is cut off from the database": _PARTITIONED}),
-    Victim("every database", troubles={"loses access to the Kubernetes API": _WITHOUT_API}),
+    Victim("the application", timed_faults={"is cut off from the database": _PARTITIONED}),
+    Victim("every database", timed_faults={"loses access to the Kubernetes API": _WITHOUT_API}),
 ]

@@ -47,7 +47,7 @@ def require_write_endpoint(database: BaseStore, service: str, backends: ServiceB
     if backends.proxied or len(backends.addresses) < 2 or _HEADLESS_LABEL not in labels:
         return
     draft = database.discovered()
-    for endpoint in draft.ways if draft else ():
+    for endpoint in draft.write_endpoints if draft else ():
         if "," in endpoint:
             raise AccessDenied(
                 Explanation(
@@ -66,7 +66,7 @@ def require_write_endpoint(database: BaseStore, service: str, backends: ServiceB
 
 def report_assumed_timeout(entry: EndpointsSection) -> None:
     """Note in the report which `connect_timeout` the writers use for a host list: the application's is not known."""
-    if any(endpoint.is_host_list for endpoint in entry.ways):
+    if any(endpoint.is_host_list for endpoint in entry.write_endpoints):
         attach_caveat(
             f"holdfast wrote through the host list with connect_timeout={SqlClient.HOST_TIMEOUT_S:g}. "
             "Set one in your applications too: without it, libpq keeps waiting for a host that hangs."

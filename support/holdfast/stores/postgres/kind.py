@@ -39,7 +39,7 @@ from holdfast.stores.postgres.external import ExternalPostgres
 from holdfast.stores.postgres.failover import PostgresFailover
 from holdfast.stores.postgres.restore import drill
 from holdfast.stores.postgres.section import MANAGERS, PostgresSection
-from holdfast.stores.postgres.view import follow_one_leader
+from holdfast.stores.postgres.view import follow_one_primary
 
 
 class PostgresStore(Postgres, ReadsMembers, RemovesTestData, ReportsOtherRisks, WritesToMember):
@@ -53,13 +53,13 @@ class PostgresStore(Postgres, ReadsMembers, RemovesTestData, ReportsOtherRisks, 
         """Remove holdfast's test data, and describe what was removed."""
         return self.ledger_table.remove_all()
 
-    def write_beside(self, traffic: Traffic, leader: Pod) -> str:
+    def write_beside(self, traffic: Traffic, primary: Pod) -> str:
         """Start a further writer that connects straight to this member, and return the name of its probe."""
         if traffic.leading != DIRECT and DIRECT not in traffic.run.read().rates:
             raise Unknown(
                 'this step needs holdfast\'s writers: put the step "data is being saved in the database ..." before it'
             )
-        writer.start_member_writer(self.system, traffic, leader, keeps=True)
+        writer.start_member_writer(self.system, traffic, primary, keeps=True)
         return MINORITY
 
     def try_out(self) -> Sequence[Complaint]:
@@ -85,10 +85,10 @@ class PostgresStore(Postgres, ReadsMembers, RemovesTestData, ReportsOtherRisks, 
         """Return the rows that a member has from the application and from holdfast's writers. Raises SqlError."""
         return ledger.read_test_rows(self, pod.ip, traffic)
 
-    def await_caught_up(self, world: World, leader: Pod, replicas: Sequence[Pod]) -> None:
+    def await_caught_up(self, world: World, primary: Pod, replicas: Sequence[Pod]) -> None:
         """Wait until each replica has reached the primary's current position in the WAL."""
-        wal_position = str(self.sql.value(leader.ip, ledger.CURRENT_LSN_SQL))
-        timeline = ledger.timeline_of(self, leader)
+        wal_position = str(self.sql.value(primary.ip, ledger.CURRENT_LSN_SQL))
+        timeline = ledger.timeline_of(self, primary)
         for replica in replicas:
             timeout_s = self.recovery_timeout(world, ledger.CATCH_UP_S)
             ledger.await_replay(self, replica, wal_position, timeout_s, timeline)
@@ -96,14 +96,14 @@ class PostgresStore(Postgres, ReadsMembers, RemovesTestData, ReportsOtherRisks, 
     def incident(self, world: World) -> PostgresFailover:
         """Create the incident for a fault, with the current primary and the manager's live settings."""
         view = self.view(Deadline(MEMBER_QUERY_TIMEOUT_S))
-        if view.leader is None or not view.timeline:
+        if view.primary is None or not view.timeline:
             raise Unknown(f"the database has no primary before the fault: {view}")
         settings = self.manager.timing(view.settings, self.system.clients())
-        return PostgresFailover(world, world.traffic, view.leader.pod, view, settings)
+        return PostgresFailover(world, world.traffic, view.primary.pod, view, settings)
 
     def await_rejoin(self, world: World, within: float) -> None:
         """Wait until every replica streams from one primary. Raise Broken after `within` seconds."""
-        matcher = follow_one_leader(self.entry.min_pods - 1)
+        matcher = follow_one_primary(self.entry.min_pods - 1)
         world.eventually(self.view, matcher, within, "The former primary has not rejoined as a replica")
 
     def require_all_rejoined(self, world: World, within: float) -> None:

@@ -15,16 +15,16 @@ class HistoryEntry:
     found: bool
     reason: str = ""
     time: str = ""
-    leader: str = ""
+    primary: str = ""
 
     def __str__(self) -> str:
-        return f"{self.time}: {self.reason}, then {self.leader}" if self.found else "no entry"
+        return f"{self.time}: {self.reason}, then {self.primary}" if self.found else "no entry"
 
     def describe_missing(self) -> list[str]:
         """Return a message if the history entry is missing, or one for each of its empty fields."""
         if not self.found:
             return ["the failover history has no entry for the change of primary"]
-        missing = [name for name in ("reason", "time", "leader") if not getattr(self, name)]
+        missing = [name for name in ("reason", "time", "primary") if not getattr(self, name)]
         return [f"the entry in the failover history has no {name}" for name in missing]
 
 

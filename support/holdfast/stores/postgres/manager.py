@@ -28,7 +28,7 @@ class Manager(Protocol):
 
     repoints_replicas: bool  # whether it points replicas at a new primary; else they find it by reconnecting
 
-    def leader(self, address: Json) -> str:
+    def recorded_primary(self, address: Json) -> str:
         """Return the name of the primary that the manager has recorded, or an empty string.
 
         `address` is the current Endpoints object of the write Service.
@@ -46,7 +46,7 @@ class Manager(Protocol):
     def stopped(self) -> Collection[str]:
         """Return the names of the members whose PostgreSQL server the manager reports as not running."""
 
-    def demand_access(self, pods: Sequence[Pod], errors: Mapping[str, str]) -> None:
+    def require_access(self, pods: Sequence[Pod], errors: Mapping[str, str]) -> None:
         """Raise AccessDenied if the errors mean that holdfast is blocked from the manager's API.
 
         `errors` maps pod names to errors from `named_by`. `pods` are the members that have responded to SQL.
@@ -61,7 +61,7 @@ class Manager(Protocol):
     def history(self) -> list[list[Any]]:
         """Return the recorded changes of primary, each as [old timeline, WAL position, reason, time, new primary]."""
 
-    def handover(self, leader: Pod, candidate: str, *, awaited: bool) -> Fault:
+    def handover(self, primary: Pod, candidate: str, *, awaited: bool) -> Fault:
         """Return a fault that requests a switchover to `candidate`, or to any replica if that is empty.
 
         With `awaited`, the fault fails unless the switchover happens.

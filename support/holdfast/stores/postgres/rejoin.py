@@ -19,7 +19,7 @@ from holdfast.plugin.store import (
     without_complaints,
 )
 from holdfast.stores.postgres.cluster import Postgres, postgres_of
-from holdfast.stores.postgres.view import ClusterView, PostgresMember, agrees_on_one_leader
+from holdfast.stores.postgres.view import ClusterView, PostgresMember, agrees_on_one_primary
 
 _COUNT = "SELECT count(*) AS number FROM {table} WHERE ledger_id = %s"
 _POLL_INTERVAL_S = 1.0
@@ -49,7 +49,7 @@ def read_sync_replica_state(incident: Failover, deadline: Deadline) -> SyncRepli
     synchronous_names = [str(row["name"]) for row in view.replication if row["sync_state"] in ("sync", "quorum")]
     fault_ends_at = incident.traffic.run.to_suite_time(incident.injected_at) + incident.injection.fault.seconds
     frozen = incident.injection in ScenarioFaults(incident.world).active() and SYSTEM_CLOCK.now() < fault_ends_at
-    return SyncReplicaState(incident.remaining.name, view.sync_follower, ", ".join(synchronous_names), frozen)
+    return SyncReplicaState(incident.remaining.name, view.synchronous_replicas, ", ".join(synchronous_names), frozen)
 
 
 def remaining_replica_is_synchronous() -> ComplaintMatcher[SyncReplicaState]:
@@ -83,7 +83,7 @@ class RejoinState:
 
     view: ClusterView
     former_primary: str
-    follower_label: str
+    replica_label: str
     rows: Mapping[str, int | None]  # by member name; None if the member did not respond
 
     @property
@@ -112,15 +112,15 @@ def read_rejoin_state(world: World, deadline: Deadline) -> RejoinState:
 
 def has_rejoined(replica_count: int) -> ComplaintMatcher[RejoinState]:
     """Return a matcher that requires the former primary to be a healthy replica, with its diverged rows gone."""
-    healthy_cluster = agrees_on_one_leader(replica_count)
+    healthy_cluster = agrees_on_one_primary(replica_count)
 
     def complaints(state: RejoinState) -> list[str]:
         member = state.member
         if member is None:
             return [f"the former primary {state.former_primary} is missing"]
         problems = _check_timeline_divergence(state, member)
-        if member.label != state.follower_label and any(other.label for other in state.view.members):
-            problems.append(f"{member.name} has the role {member.label or '(none)'} instead of {state.follower_label}")
+        if member.label != state.replica_label and any(other.label for other in state.view.members):
+            problems.append(f"{member.name} has the role {member.label or '(none)'} instead of {state.replica_label}")
         problems += [text for text in healthy_cluster.complaints(state.view) if text not in problems]
         problems += _describe_diverged_rows(state)
         problems += [f"the rows on {name} could not be read" for name, count in state.rows.items() if count is None]
@@ -139,7 +139,7 @@ def _describe_diverged_rows(state: RejoinState) -> list[str]:
 
 def _check_timeline_divergence(state: RejoinState, member: PostgresMember) -> list[str]:
     """Return a message if the former primary is running but cannot stream because its timeline has diverged."""
-    if member is state.view.leader or not state.rows.get(member.name) or member.receiver == "streaming":
+    if member is state.view.primary or not state.rows.get(member.name) or member.receiver == "streaming":
         return []
     timelines = f"{member.name} on {member.timeline or 'an unknown one'}, the primary on {state.view.timeline}"
     return [f"former primary cannot rejoin: timelines diverged ({timelines})"]
@@ -169,18 +169,18 @@ def require_rejoin(world: World, within: float) -> None:
     world.eventually(lambda deadline: read_rejoin_state(world, deadline), matcher, within, reason)
 
 
-def has_one_leader(name: str) -> ComplaintMatcher[ClusterView]:
+def has_one_primary(name: str) -> ComplaintMatcher[ClusterView]:
     """Return a matcher that requires `name` to be the only primary. It raises Unknown if a member did not respond."""
 
     def complaints(view: ClusterView) -> list[str]:
         unresponsive = [member.name for member in view.members if member.in_recovery is None]
         accepting = [member.name for member in view.members if member.in_recovery is False]
-        labelled = [member.name for member in view.members if member.label == view.leader_label]
+        labelled = [member.name for member in view.members if member.label == view.primary_label]
         problems = _check_only_primary(name, accepting, "accepts writes")
         if any(member.label for member in view.members):
             problems += _check_only_primary(name, labelled, "has the primary's label")
-        if view.record_leader != name:
-            problems.append(f"the leader record names {view.record_leader or 'nobody'} instead of {name}")
+        if view.recorded_primary != name:
+            problems.append(f"the leader record names {view.recorded_primary or 'nobody'} instead of {name}")
         if unresponsive and not problems:
             raise Unknown(f"the role of {', '.join(unresponsive)} could not be read")
         return problems
@@ -198,9 +198,9 @@ def _check_only_primary(primary: str, members: Sequence[str], trait: str) -> lis
 
 def require_no_second_primary(database: Postgres, seconds: float) -> None:
     """Poll the database for `seconds`, and raise Broken if a second member ever acts as the primary."""
-    leader = database.view(Deadline(MEMBER_QUERY_TIMEOUT_S)).leader
-    if leader is None:
+    primary = database.view(Deadline(MEMBER_QUERY_TIMEOUT_S)).primary
+    if primary is None:
         raise Unknown("the database has no primary, so holdfast cannot check for a second one")
     throughout(
-        database.view, has_one_leader(leader.name), seconds, "A second primary has appeared", every=_POLL_INTERVAL_S
+        database.view, has_one_primary(primary.name), seconds, "A second primary has appeared", every=_POLL_INTERVAL_S
     )

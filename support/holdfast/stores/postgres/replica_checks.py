@@ -43,7 +43,7 @@ class WriteAttempts:
     sqlstates: Sequence[tuple[str, str]]
 
 
-def try_to_write_to_followers(system: Installation) -> WriteAttempts:
+def try_to_write_to_replicas(system: Installation) -> WriteAttempts:
     """Try one write to the test table directly on each replica, and return the results."""
     postgres_of(system).require_may_write(needs_space=False)
     client: SqlClient = system.direct_sql

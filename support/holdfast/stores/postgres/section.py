@@ -140,7 +140,7 @@ class PostgresSection(_Managed):
         return self
 
     @property
-    def way_in(self) -> str:
+    def client_service(self) -> str:
         """The name of the first Service, which is the default for writes; empty if there is none."""
         return next(iter(self.services), "")
 
@@ -153,7 +153,7 @@ class PostgresSection(_Managed):
     @property
     def primary_endpoint(self) -> WriteEndpoint:
         """The endpoint through which holdfast finds the primary, and creates and removes its table."""
-        return self.parse_endpoint(self.host_list or self.way_in)
+        return self.parse_endpoint(self.host_list or self.client_service)
 
     @property
     def manager(self) -> str:
@@ -210,7 +210,7 @@ class PostgresSection(_Managed):
         """
         if self.failover is None:
             return {}
-        if self.host_list and service != self.followers and self.parse_endpoint(service) not in self.ways:
+        if self.host_list and service != self.followers and self.parse_endpoint(service) not in self.write_endpoints:
             return {}  # it may only give the members their DNS names
         label, primary, replica = self.failover.roles
         return {label: replica if service == self.followers else primary} if label else {}

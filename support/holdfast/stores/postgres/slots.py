@@ -68,7 +68,7 @@ def risks(database: Postgres) -> list[Finding]:
     with contextlib.suppress(SqlError, Unknown):
         findings += _check_slot_limit(_read_pod_retention(database, database.leading_pod()))
         has_synchronous_replica = database.entry.min_pods > 2 and bool(database.synchronous_replicas_csv())
-        if has_synchronous_replica and not database.sql.value(database.leader_address, _BY_QUORUM):
+        if has_synchronous_replica and not database.sql.value(database.primary_address, _BY_QUORUM):
             findings += rules.detect_slow_replica_drop(database.read_setting_seconds("wal_sender_timeout"))
     return findings
 
@@ -92,7 +92,7 @@ def _read_pod_retention(database: Postgres, primary: Pod) -> WalRetention:
 
 def _read_external_retention(database: PostgresBase) -> WalRetention:
     """Read the WAL retention of a server outside the cluster."""
-    return _read_retention(database.sql, database.leader_address, lambda _: False)
+    return _read_retention(database.sql, database.primary_address, lambda _: False)
 
 
 def _read_retention(sql: SqlClient, host: str, is_dropped_by_manager: Callable[[str], bool]) -> WalRetention:

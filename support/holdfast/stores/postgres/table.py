@@ -122,8 +122,8 @@ def _foreign_table_error() -> NotOwned:
 class PostgresLedgerTable:
     """Creates and cleans up the test table on the primary. With `schema`, it uses the team's existing table there."""
 
-    def __init__(self, sql: SqlClient, leader: str, schema: str = "") -> None:
-        self._sql, self._primary_address, self._schema = sql, leader, schema
+    def __init__(self, sql: SqlClient, primary: str, schema: str = "") -> None:
+        self._sql, self._primary_address, self._schema = sql, primary, schema
 
     def require_create_privilege(self, store: str, account: Account) -> None:
         """Check, without writing, that the account can create the test table.

@@ -74,7 +74,7 @@ def check_required_tables(system: Installation) -> TableCheck:
 def differences(database: PostgresBase) -> Iterator[str]:
     """Yield messages about missing tables and foreign keys, orphaned rows, excess privileges and a lack of clients."""
     parent_by_table = database.entry.tables
-    address = database.leader_address
+    address = database.primary_address
     rows = database.sql.ask(address, _EXISTING_TABLES_SQL, [list(parent_by_table), list(parent_by_table.values())])
     orphan_queries = {str(row["name"]): str(row["orphans"] or "") for row in rows}
     if missing := sorted(parent_by_table.keys() - orphan_queries.keys()):

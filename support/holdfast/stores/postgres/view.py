@@ -36,12 +36,12 @@ class ClusterView:
     """The cluster's state at one moment, according to its members, its failover manager and its write Service."""
 
     members: Sequence[PostgresMember]
-    record_leader: str  # the primary according to the failover manager
+    recorded_primary: str  # the primary according to the failover manager
     primary_ip: str  # the address behind the primary Service
-    sync_follower: str  # the synchronous replicas according to the failover manager, or else to the primary
+    synchronous_replicas: str  # the synchronous replicas according to the failover manager, or else to the primary
     replication: Sequence[Mapping[str, Any]]  # pg_stat_replication on the primary
     settings: Mapping[str, Any] = field(default_factory=dict)
-    leader_label: str = "master"
+    primary_label: str = "master"
     unsafe_durability: Sequence[str] = ()  # settings by which a write is confirmed before a second member has it
     write_addresses: Sequence[str] = ()  # every address behind the Service for writes
     proxy_error: str = ""  # why the query through a pooler or proxy failed
@@ -51,17 +51,17 @@ class ClusterView:
     @property
     def knows_replication(self) -> bool:
         """Whether `replication` was read from a primary. Otherwise an empty list says nothing about the replicas."""
-        return self.leader is not None and self.leader.in_recovery is False and not self.replication_error
+        return self.primary is not None and self.primary.in_recovery is False and not self.replication_error
 
     @property
-    def leader(self) -> PostgresMember | None:
+    def primary(self) -> PostgresMember | None:
         """The member that the write Service routes to, or None if there is none."""
         return next((member for member in self.members if member.pod.ip == self.primary_ip), None)
 
     @property
     def timeline(self) -> int:
         """The timeline that the primary reports, 0 when it does not."""
-        return self.leader.timeline if self.leader else 0
+        return self.primary.timeline if self.primary else 0
 
     def node_loss_risks(self, node: str) -> list[str]:
         """Return a message if all synchronous replicas are on this node, because no other replica may be promoted."""
@@ -79,11 +79,11 @@ class ClusterView:
                 description += f" ({member.error})"
             descriptions.append(description)
         roles = ", ".join(descriptions)
-        return f"leader record {self.record_leader or 'empty'}, timeline {self.timeline or '?'}; {roles}"
+        return f"leader record {self.recorded_primary or 'empty'}, timeline {self.timeline or '?'}; {roles}"
 
 
-def agrees_on_one_leader(followers: int) -> ComplaintMatcher[ClusterView]:
-    """Return a matcher that requires one agreed primary and `followers` streaming replicas, one of them synchronous.
+def agrees_on_one_primary(replica_count: int) -> ComplaintMatcher[ClusterView]:
+    """Return a matcher for one agreed primary and `replica_count` streaming replicas, one of them synchronous.
 
     A synchronous replica that no commit waits for does not count.
     """
@@ -91,75 +91,77 @@ def agrees_on_one_leader(followers: int) -> ComplaintMatcher[ClusterView]:
     def complaints(view: ClusterView) -> list[str]:
         return [
             *find_primary_disagreements(view),
-            *find_replica_problems(view, followers),
+            *find_replica_problems(view, replica_count),
             *find_sync_problems(view),
             *view.unsafe_durability,
         ]
 
     return without_complaints(
-        f"one agreed primary, {followers} streaming replicas on its timeline, one of them synchronous",
+        f"one agreed primary, {replica_count} streaming replicas on its timeline, one of them synchronous",
         complaints,
     )
 
 
-def follow_one_leader(followers: int) -> ComplaintMatcher[ClusterView]:
-    """Return a matcher that requires one agreed primary and `followers` streaming replicas."""
+def follow_one_primary(replica_count: int) -> ComplaintMatcher[ClusterView]:
+    """Return a matcher that requires one agreed primary and `replica_count` streaming replicas."""
     return without_complaints(
-        f"one agreed primary, {followers} streaming replicas on its timeline",
-        lambda view: [*find_primary_disagreements(view), *find_replica_problems(view, followers)],
+        f"one agreed primary, {replica_count} streaming replicas on its timeline",
+        lambda view: [*find_primary_disagreements(view), *find_replica_problems(view, replica_count)],
     )
 
 
 def find_primary_disagreements(view: ClusterView) -> list[str]:
     """Return a message for each disagreement about the primary among the Service, manager, labels and members."""
-    leader = view.leader
-    if leader is None and len(view.write_addresses) > 1:
+    primary = view.primary
+    if primary is None and len(view.write_addresses) > 1:
         names = [member.name for member in view.members if member.pod.ip in view.write_addresses and member.in_recovery]
         return [f"the address for writes leads to a replica, too: {', '.join(names) or 'its pod is unknown'}"]
-    if leader is None and view.proxy_error:
+    if primary is None and view.proxy_error:
         return [view.proxy_error]
-    if leader is None:
+    if primary is None:
         return [f"no member has the IP address that writes are routed to ({view.primary_ip or 'none'})"]
     problems = []
-    if view.record_leader != leader.name:
-        problems.append(f"the leader record names {view.record_leader or 'nobody'}, but writes go to {leader.name}")
-    labelled = [member.name for member in view.members if member.label and member.label == view.leader_label]
+    if view.recorded_primary != primary.name:
+        problems.append(f"the leader record names {view.recorded_primary or 'nobody'}, but writes go to {primary.name}")
+    labelled = [member.name for member in view.members if member.label and member.label == view.primary_label]
     if len(labelled) > 1:
         problems.append(f"{len(labelled)} members are labelled leader: {', '.join(labelled)}")
-    elif labelled != [leader.name] and any(member.label for member in view.members):  # not every manager labels
-        problems.append(f"{', '.join(labelled) or 'no member'} has the primary's label, but writes go to {leader.name}")
+    elif labelled != [primary.name] and any(member.label for member in view.members):  # not every manager labels
+        problems.append(
+            f"{', '.join(labelled) or 'no member'} has the primary's label, but writes go to {primary.name}"
+        )
     accepting = [member.name for member in view.members if member.in_recovery is False]
     if not accepting:
-        problems.append(f"writes go to {leader.name}, but no member reports that it accepts writes")
-    elif accepting != [leader.name]:
-        problems.append(f"only {leader.name} should accept writes, but these do: {', '.join(accepting)}")
+        problems.append(f"writes go to {primary.name}, but no member reports that it accepts writes")
+    elif accepting != [primary.name]:
+        problems.append(f"only {primary.name} should accept writes, but these do: {', '.join(accepting)}")
     for member in view.members:
         if member.error:
             problems.append(f"{member.name} {member.error}")
-        elif member.reported_primaries is not None and list(member.reported_primaries) != [leader.name]:
+        elif member.reported_primaries is not None and list(member.reported_primaries) != [primary.name]:
             problems.append(
                 f"{member.name} reports {', '.join(member.reported_primaries) or 'no member'} as the primary"
             )
     return problems
 
 
-def find_replica_problems(view: ClusterView, followers: int) -> list[str]:
+def find_replica_problems(view: ClusterView, replica_count: int) -> list[str]:
     """Return messages about replicas that are missing, not streaming, lagging or on another timeline.
 
-    `followers` is the expected number of replicas.
+    `replica_count` is the expected number of replicas.
     """
-    leader = view.leader
-    if leader is None:
+    primary = view.primary
+    if primary is None:
         return []
-    replicas = [member for member in view.members if member is not leader]
-    problems = [] if len(replicas) == followers else [f"{len(replicas)} replicas instead of {followers}"]
+    replicas = [member for member in view.members if member is not primary]
+    problems = [] if len(replicas) == replica_count else [f"{len(replicas)} replicas instead of {replica_count}"]
     if view.replication_error:
-        return [*problems, f"{leader.name} did not list its replicas: {view.replication_error}"]
+        return [*problems, f"{primary.name} did not list its replicas: {view.replication_error}"]
     streams = {str(row["name"]): row for row in view.replication}
     for member in replicas:
         row = streams.get(member.name)
         if row is None or row["state"] != "streaming" or member.receiver != "streaming":
-            problems.append(f"{member.name} does not stream from {leader.name}")
+            problems.append(f"{member.name} does not stream from {primary.name}")
         elif row["lag"] is None or int(row["lag"]) >= _MAX_LAG_BYTES:
             problems.append(f"{member.name} is {row['lag']} bytes behind")
         if member.timeline != view.timeline:
@@ -180,8 +182,8 @@ def find_sync_problems(view: ClusterView) -> list[str]:
         if not view.replication and is_synchronous(view.settings):
             return [f"no synchronous replica is connected ({setting})"]
         return [f"replicas are asynchronous: no synchronous replica ({setting})"]
-    if sorted(filter(None, view.sync_follower.split(","))) != synchronous:
-        recorded = view.sync_follower or "no member"
+    if sorted(filter(None, view.synchronous_replicas.split(","))) != synchronous:
+        recorded = view.synchronous_replicas or "no member"
         reported = ", ".join(synchronous)
         return [f"the failover manager lists {recorded} as synchronous, but the primary lists {reported}"]
     return []

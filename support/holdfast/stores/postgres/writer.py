@@ -113,14 +113,14 @@ def write(system: Installation) -> Traffic:
         database.view(Deadline(MEMBER_QUERY_TIMEOUT_S))  # raises a clearer error if a pooler rejects holdfast
         raise
     has_little_cpu = _has_little_cpu(database)
-    write_endpoints = database.entry.ways
+    write_endpoints = database.entry.write_endpoints
 
     def probe(endpoint: WriteEndpoint, name: str, rate: float) -> DirectProbeSpec:
         return direct_probe(system, name, endpoints.address_of(database, endpoint), ledger, rate)
 
-    leader_probe = direct_probe(system, DIRECT, database.leader_address, ledger)
+    primary_probe = direct_probe(system, DIRECT, database.primary_address, ledger)
     clean_up_queries = [
-        leader_probe.query_spec(statement) for statement in database.ledger_table.clean_up_statements(ledger)
+        primary_probe.query_spec(statement) for statement in database.ledger_table.clean_up_statements(ledger)
     ]
     start = partial(EndpointWriters.start, database, probe=probe, ledger=ledger, leading=DIRECT, left=clean_up_queries)
     if database.slow_write_seconds:

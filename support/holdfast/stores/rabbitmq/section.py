@@ -51,7 +51,7 @@ class RabbitMqSection(EndpointsSection):
         """Require a user and a Service, and reject empty queue names and a CA for the management API."""
         if bool(self.user) == bool(self.user_from):
             raise ValueError("set exactly one of `user` and `user_from`")
-        if not self.ways:
+        if not self.write_endpoints:
             raise ValueError("set `service` to the Service through which applications connect")
         if not all(self.queues):
             raise ValueError("each entry of queues must be the name of a queue")
@@ -60,6 +60,6 @@ class RabbitMqSection(EndpointsSection):
         return self
 
     @property
-    def way_in(self) -> str:
+    def client_service(self) -> str:
         """The name of the first endpoint through which applications connect."""
-        return self.ways[0].name
+        return self.write_endpoints[0].name

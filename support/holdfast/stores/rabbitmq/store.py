@@ -322,7 +322,7 @@ class RabbitMq(
             )
 
         writers = EndpointWriters.start(
-            self, self.entry.ways, publisher_spec, ledger=ledger, leading=DIRECT, rate=_WRITES_PER_S
+            self, self.entry.write_endpoints, publisher_spec, ledger=ledger, leading=DIRECT, rate=_WRITES_PER_S
         )
         writers.specification = replace(writers.specification, max_rate=MAX_MESSAGES_PER_S)
         return writers
@@ -336,7 +336,7 @@ class RabbitMq(
 
     def read_beside(self, traffic: Traffic) -> str:
         """Start a consumer of the test queue, and return its probe's name."""
-        endpoint = self.entry.ways[0]
+        endpoint = self.entry.write_endpoints[0]
         host = f"{endpoint.name}.{self.system.namespace}"
         return start_consumer(
             self,

@@ -71,7 +71,7 @@ class Redis(RespWorkload, Store, EstimatesTakeover, RemovesTestData):
         super().__init__(system, name)
         self._write_services = {
             endpoint: PrimaryService(self, endpoint.name, endpoint.word)
-            for endpoint in self.entry.ways
+            for endpoint in self.entry.write_endpoints
             if endpoint.port
         }
         self._shard_pods = frozenset[str]()  # in Cluster mode: the pods that last held the shard with holdfast's keys
@@ -111,7 +111,7 @@ class Redis(RespWorkload, Store, EstimatesTakeover, RemovesTestData):
             if not view.replica_problems or not self._shard_pods:
                 self._shard_pods = frozenset(server.pod.name for server in view.servers)
             return view
-        if not self.entry.way_in:
+        if not self.entry.client_service:
             master_name = next((server.pod.name for server in servers if server.role == "master"), "")
             return CacheView(servers, [], 0, master_name)
         write_target, problems = self.resolve_endpoint(servers)

@@ -68,18 +68,18 @@ class MasterFailover(Failover):
         dead_members = [finding.of(redis.name) for finding in rules.detect_dead_members(self.before, redis.entry)]
         return [*Failover.downtime_causes(self, limit), *record_causes(self.world, dead_members)]
 
-    def explain(self, seen: Measurement, limit: float) -> Sequence[Complaint]:
-        """Return the likely causes of the downtime that was measured in `seen`.
+    def explain(self, measurement: Measurement, limit: float) -> Sequence[Complaint]:
+        """Return the likely causes of the downtime that was measured in `measurement`.
 
         Redis adds two to the general ones: a second master, or else a master that rejected writes because it had no
         replica.
         """
-        causes = [] if seen.bounds.recovered else rules.detect_several_masters(redis_of(self.system).view())
+        causes = [] if measurement.bounds.recovered else rules.detect_several_masters(redis_of(self.system).view())
         causes = causes or rules.detect_refusals_without_replica(
-            self.traffic.attempts(seen.probe), self.fault_started_at
+            self.traffic.attempts(measurement.probe), self.fault_started_at
         )
         return [
-            *Failover.explain(self, seen, limit),
+            *Failover.explain(self, measurement, limit),
             *record_causes(self.world, [cause.of(self.store.name) for cause in causes]),
         ]
 
@@ -129,10 +129,10 @@ class MasterFailover(Failover):
         del limit
         master = redis_of(self.system).view().master
         new_master = master.pod.name if master else "no member"
-        recovery = "in place" if new_master == self.leader.name else "promotion"
+        recovery = "in place" if new_master == self.primary.name else "promotion"
         unreplicated = sum(attempt.outcome == "uncopied" for attempt in self.traffic.attempts(*self.traffic.writers))
         return [
-            ("outcome", f"{recovery}: {self.leader.name}, then {new_master}"),
+            ("outcome", f"{recovery}: {self.primary.name}, then {new_master}"),
             ("written without a replica", str(unreplicated)),
         ]
 
@@ -156,7 +156,7 @@ def require_former_master_rejoins(world: World, limit: float) -> None:
 
     def complaints(view: CacheView) -> list[str]:
         problems: list[str] = []
-        name = incident.leader.name
+        name = incident.primary.name
         former = next((server for server in view.servers if server.pod.name == name), None)
         role = former.role if former else "gone"
         if role != "slave":
@@ -206,7 +206,7 @@ def collect_writes_without_replica(world: World, limit: float) -> WritesWithoutR
     traffic.settle(fault_end, world.suite.limits.settle)
     settings: dict[str, str] = {}
     for name in _MIN_REPLICAS_SETTINGS:
-        value = redis_of(world.installation).setting(incident.leader, name)
+        value = redis_of(world.installation).setting(incident.primary, name)
         if value is not None:
             settings[name] = value
     journal = traffic.stop()
@@ -222,7 +222,7 @@ def collect_writes_without_replica(world: World, limit: float) -> WritesWithoutR
         for attempt in attempts_per_endpoint[0]
         if incident.injected_at + limit <= attempt.start and attempt.end <= fault_end
     ]
-    stored = compare_writes_with_pod(incident, incident.leader, incident.leader.name)
+    stored = compare_writes_with_pod(incident, incident.primary, incident.primary.name)
     slowest = max(recovery_times, key=lambda seconds: math.inf if seconds is None else seconds)
     writes = WritesWithoutReplica(limit, during_fault, stored, settings, slowest)
     if journal.interrupted:

@@ -105,16 +105,16 @@ class RedisStore(
         self.require_may_write()
         return writer.start_write_probes(self.system)
 
-    def write_beside(self, traffic: Traffic, leader: Pod) -> str:
+    def write_beside(self, traffic: Traffic, primary: Pod) -> str:
         """Start a write probe on the master's node that stays connected to it, and return the probe's name."""
-        probe = writer.start_node_local_probe(self, traffic, leader)
+        probe = writer.start_node_local_probe(self, traffic, primary)
         traffic.specification = replace(traffic.specification, extra_writers=(probe,))
         return probe
 
-    def isolated_write_risks(self, leader: Pod) -> Sequence[str]:
+    def isolated_write_risks(self, primary: Pod) -> Sequence[str]:
         """Explain why an isolated master kept confirming writes, with its min-replicas settings if readable."""
-        min_replicas = self.setting(leader, "min-replicas-to-write")
-        max_lag = self.setting(leader, "min-replicas-max-lag")
+        min_replicas = self.setting(primary, "min-replicas-to-write")
+        max_lag = self.setting(primary, "min-replicas-max-lag")
         message = "the master confirms writes without any replica"
         if min_replicas:
             message += f" (min-replicas-to-write {min_replicas}, min-replicas-max-lag {max_lag})"

@@ -18,4 +18,4 @@ def kill_all_redis_pods(world: World) -> Failover:
     incident = prepare_failover(world, CACHE)
     pods = {pod.name: pod for pod in [*redis.ready_pods(), *lookup_workload.ready_pods()]}
     fault = PodsKilled(redis.system.namespace, list(pods))
-    return incident.strike(fault, startup_budget(), list(pods.values()))
+    return incident.inject(fault, startup_budget(), list(pods.values()))

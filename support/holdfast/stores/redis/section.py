@@ -81,9 +81,9 @@ class RedisSection(EndpointsSection):
             raise ValueError("set only one of sentinel, cluster, failover_by")
         if self.cluster and self.writes_to:
             raise ValueError("remove writes_to: in Cluster mode, clients ask the servers which of them owns a key")
-        if not self.sentinel and self.parse_endpoint(SENTINELS) in self.ways:
+        if not self.sentinel and self.parse_endpoint(SENTINELS) in self.write_endpoints:
             raise ValueError("writes_to includes Sentinels, so add a `sentinel` section that says where they run")
-        if self.failover_by and not self.way_in:
+        if self.failover_by and not self.client_service:
             raise ValueError("with failover_by, set `service` to the Service that the operator points at the master")
         return self
 
@@ -106,7 +106,7 @@ class RedisSection(EndpointsSection):
     @property
     def is_reached_by_pod_ip(self) -> bool:
         """Whether the write probes know only the current pod's address. In Cluster mode, they look the master up."""
-        return self.has_pods and not (self.cluster or self.sentinel or self.way_in)
+        return self.has_pods and not (self.cluster or self.sentinel or self.client_service)
 
     @property
     def default_endpoint(self) -> str:
@@ -120,9 +120,9 @@ class RedisSection(EndpointsSection):
     @property
     def looks_up_master(self) -> bool:
         """Whether a write probe looks the master's address up from the Sentinels or the servers."""
-        return not self.ways or self.parse_endpoint(SENTINELS) in self.ways
+        return not self.write_endpoints or self.parse_endpoint(SENTINELS) in self.write_endpoints
 
     @property
-    def way_in(self) -> str:
+    def client_service(self) -> str:
         """The name of the first write endpoint that is a Service or pod, or an empty string if there is none."""
-        return next((endpoint.name for endpoint in self.ways if endpoint.port), "")
+        return next((endpoint.name for endpoint in self.write_endpoints if endpoint.port), "")

@@ -42,7 +42,7 @@ from holdfast.stores.redis.resp_workload import RespWorkload
 from holdfast.stores.redis.view import CacheView
 
 PROBE = f"{__package__}.probe"
-LEADING_PROBE = "copied"  # the name of the probe on the first endpoint
+MAIN_PROBE = "copied"  # the name of the probe on the first endpoint
 _NODE_LOCAL_PROBE = "beside"  # the name of the probe that runs on the master's node
 _RATE = 20.0  # writes per second on each endpoint, outside of faults
 _FALLBACK_ENDPOINT = WriteEndpoint("servers")  # used if the profile has no write endpoint
@@ -103,7 +103,8 @@ def start_write_probes(system: Installation) -> Traffic:
     if redis.entry.user and view.master:
         redis.require_write_permissions(view.master.pod)
     targets = {
-        endpoint: _target_settings(redis, view, endpoint) for endpoint in redis.entry.ways or [_FALLBACK_ENDPOINT]
+        endpoint: _target_settings(redis, view, endpoint)
+        for endpoint in redis.entry.write_endpoints or [_FALLBACK_ENDPOINT]
     }
     settings = {**redis.login, **_key_settings(redis), "waits": bool(redis.entry.failover)}
     settings |= test_keys.lifetime_settings()
@@ -113,7 +114,7 @@ def start_write_probes(system: Installation) -> Traffic:
 
     leftover_record = redis.record_leftover_keys()
     writers = CacheWriters.start(
-        redis, list(targets), build_probe, ledger=ledger, leading=LEADING_PROBE, rate=_RATE * len(targets)
+        redis, list(targets), build_probe, ledger=ledger, leading=MAIN_PROBE, rate=_RATE * len(targets)
     )
     probe_names = (*writers.writers, _NODE_LOCAL_PROBE)
     # Clean-ups run in reverse order, so this one runs after the probes have stopped and the cache has recovered.

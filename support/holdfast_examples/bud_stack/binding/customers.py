@@ -68,9 +68,9 @@ class CustomerTraffic(Traffic):
                 rows.append(row_of_table(note.ledger, note.client, note.seq, str(project["name"]), note.checksum))
         return rows
 
-    def explain(self, told: Collection[str]) -> Sequence[str]:
-        """Return the likely causes of the error messages in `told`."""
-        return [cause for text, cause in _CAUSES_BY_ERROR_TEXT.items() if any(text in error for error in told)]
+    def explain(self, errors: Collection[str]) -> Sequence[str]:
+        """Return the likely causes of the error messages in `errors`."""
+        return [cause for text, cause in _CAUSES_BY_ERROR_TEXT.items() if any(text in error for error in errors)]
 
 
 def _http_probe(name: str, rate: float, client: HttpClient, request: HttpRequest, **options: Any) -> HttpProbe:

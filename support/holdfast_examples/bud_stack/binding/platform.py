@@ -275,7 +275,7 @@ class Platform(OnPostgresAndRedis):
         """Run an SQL query on the primary with the profile's read-only account, and return the rows."""
         require_capabilities(self.profile, "platform_tables")
         reader = stores.sql_client(self, *self._reader_login, database)
-        return reader.ask(self.database.leader_address, statement, values)
+        return reader.ask(self.database.primary_address, statement, values)
 
     def fault_sql_client(self, database: str) -> SqlClient:
         """Return an SQL client for `own.fault_account`, which may hold locks and expire API keys."""

@@ -17,7 +17,7 @@ from holdfast_examples.common.binding import shared_faults
 def _lockable_victim(name: str, database: str, build_statement: Callable[[Platform], str]) -> Victim:
     """Define a fault target that a step can lock in the database. `build_statement` returns the locking SQL."""
     hit = Hit(Means.of(LockHeld.spec), Whom.PRIMARY, store("database"))
-    return Victim(name, troubles={"is locked": run(_hold_lock, name, database, build_statement).hitting(hit)})
+    return Victim(name, timed_faults={"is locked": run(_hold_lock, name, database, build_statement).hitting(hit)})
 
 
 def _hold_lock(
@@ -25,7 +25,7 @@ def _hold_lock(
 ) -> None:
     """Inject a fault that holds a database lock for this many seconds."""
     system = platform_of(world)
-    sql, host = system.fault_sql_client(database), system.database.leader_address
+    sql, host = system.fault_sql_client(database), system.database.primary_address
     inject(world, LockHeld(system.namespace, name, sql, host, build_statement(system), seconds))
 
 

@@ -57,7 +57,7 @@ def sql_client(system: Installation, user: str, password: str, database: str) ->
 
 def primary_writer(system: Installation, ledger: str) -> DirectProbeSpec:
     """Return a probe that writes to holdfast's own table on the primary, on a new connection each time."""
-    return direct_probe(system, DIRECT, postgres(system).leader_address, ledger)
+    return direct_probe(system, DIRECT, postgres(system).primary_address, ledger)
 
 
 def inspect_tables(system: Installation) -> tables.TableCheck:

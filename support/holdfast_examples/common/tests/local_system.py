@@ -108,7 +108,7 @@ class LocalSystem:
         def pods(workload: str) -> list[Pod]:
             name = next(iter(profile.entry(workload).services))
             return [
-                Pod(name, name, name, "here", ready=True, revision="", labels={}, restarts=0, leaving=False, trouble="")
+                Pod(name, name, name, "here", ready=True, revision="", labels={}, restarts=0, leaving=False, problem="")
             ]
 
         system.parts = fake(pods=pods, ready_pods=pods)

@@ -70,7 +70,7 @@ class OnlineStore(OnPostgresAndRedis):
         Raises SqlError, or Unknown if there is no database.
         """
         require_capabilities(self.profile, "store_tables")
-        return self.sql.ask(self.database.leader_address, statement, params)
+        return self.sql.ask(self.database.primary_address, statement, params)
 
     def look_up(self, order_id: str) -> HttpRequest:
         """Build the request that reads an order.

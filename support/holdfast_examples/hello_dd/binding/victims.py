@@ -19,5 +19,5 @@ def _fail_stock_releases(world: World, seconds: float) -> None:
 
 OWN = [
     # Only the release for a failed order is affected. Reserving and reading stock still work.
-    Victim("giving pieces back", troubles={"fails": run(_fail_stock_releases).hitting(ProxiedCalls(STOCK).hit())}),
+    Victim("giving pieces back", timed_faults={"fails": run(_fail_stock_releases).hitting(ProxiedCalls(STOCK).hit())}),
 ]

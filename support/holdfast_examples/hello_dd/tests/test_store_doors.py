@@ -170,7 +170,7 @@ def test_scenarios_take_turns_with_the_fixed_products(begin: Begin) -> None:
         ("store_tables", lambda world: list(customers.Customers(fake(), "", "", system=store_of(world)).stored(""))),
         ("order_look_up", lambda world: store_of(world).look_up("ORD-1")),
         ("order_keys", lambda world: orders.buy_twice(world, 1, 1)),
-        ("stock_release", lambda world: OWN[0].troubles["fails"](world, 1)),
+        ("stock_release", lambda world: OWN[0].timed_faults["fails"](world, 1)),
         ("report_worker", reports.start_slow_report),
         ("store_telemetry", mixed_traffic.send_mixed_requests),
         ("failure_token", lambda world: health.simulate(world, staff=False)),

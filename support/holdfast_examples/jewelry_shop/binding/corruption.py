@@ -25,7 +25,7 @@ WHERE n.nspname = 'public' AND c.relkind = 'r'
 
 def find_corruption(system: Installation) -> Sequence[str]:
     """Run amcheck on the primary's indexes and tables, and return a message for each problem that it finds."""
-    primary, problems = stores.postgres(system).leader_address, []
+    primary, problems = stores.postgres(system).primary_address, []
     try:
         if int(system.sql.value(primary, _CHECK_INDEXES_SQL, within=_TIMEOUT_S)) == 0:
             raise Unknown("amcheck found no index to check")

@@ -97,14 +97,14 @@ class Customers(Traffic):
             store.stock(f"GOODS{number:02}", "750.00", 10)
         return f"{_ingress_url(self.system)}/api/inventory/items/", _salesperson_headers(self.system, store)
 
-    def probe_ingress_nodes(self, entrances: Mapping[str, str]) -> None:
-        """Start one more read probe through each ingress address. `entrances` maps node names to addresses."""
+    def probe_ingress_nodes(self, ingresses: Mapping[str, str]) -> None:
+        """Start one more read probe through each ingress address. `ingresses` maps node names to addresses."""
         store, system = store_of(self), self.system
         assert system is not None
         scheme, item, headers = system.profile.site.scheme, store.stock_items[0].id, _salesperson_headers(system, store)
         probes = [
             read_probe(f"{THROUGH}-{name}", _INGRESS_RATE, f"{scheme}://{address}", item, headers)
-            for name, address in entrances.items()
+            for name, address in ingresses.items()
         ]
         self.running_probes.extra_runs.append(system.observer.start(_probe_plan(system, probes)))
 
@@ -316,7 +316,7 @@ def _list_sales_from_api(traffic: Customers) -> list[StoredRow]:
     sales = list(takewhile(lambda sale: sale["id"] != traffic.earlier, newest_first))
     lines: dict[str, list[Row]] = defaultdict(list)
     if any("items" not in sale for sale in sales):
-        primary = traffic.system.database.leader_address
+        primary = traffic.system.database.primary_address
         for row in traffic.system.sql.ask(primary, _SALES_SQL, [f"lg:{traffic.ledger}:%"], within=_READ_TIMEOUT_S):
             lines[str(row["id"])].append({**row, "inventory_item": row["item"], "notes": row["note"]})
     rows = []

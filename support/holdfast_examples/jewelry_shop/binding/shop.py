@@ -210,7 +210,7 @@ class Shop(OnPostgresAndRedis, ReportsVersions):
     @cached_property
     def stored_data(self) -> ShopDatabase:
         """A reader for the shops' rows on the database primary."""
-        return ShopDatabase(self.sql, self.database.leader_address, {*self.own.absent_tables, *self.own.audit_tables})
+        return ShopDatabase(self.sql, self.database.primary_address, {*self.own.absent_tables, *self.own.audit_tables})
 
     def open_store(self, company_name: str) -> TenantShop:
         """Create a shop or claim an existing one, and sign its users in. Raise Broken if a request is rejected."""

@@ -186,15 +186,15 @@ def _freeze_engine(world: World, seconds: float) -> None:
     _inject_fault(world, ProcessesFrozen([_engine_container(cloud, pod)], [Processes.MAIN], seconds), [pod])
 
 
-def _partition_server(world: World, seconds: float, *, both_ways: bool) -> None:
-    """Drop the packets from the schedulers to the current server and, with `both_ways`, those to the schedulers.
+def _partition_server(world: World, seconds: float, *, both_directions: bool) -> None:
+    """Drop the packets from the schedulers to the current server and, with `both_directions`, those to the schedulers.
 
     This uses the node agent if it is available, and otherwise iptables in the engine's container.
     """
     cloud, pod = _find_current_server(world)
     schedulers = [scheduler.ip for scheduler in cloud.parts.ready_pods(SCHEDULER)]
     port = cloud.profile.entry(AGENT).port
-    outward = [cloud.profile.entry(SCHEDULER).port] if both_ways else []
+    outward = [cloud.profile.entry(SCHEDULER).port] if both_directions else []
     if why_no_agent(cloud.profile):
         inward = [(address, port) for address in schedulers]
         _inject_fault(world, PacketsDropped(_engine_container(cloud, pod), inward, outward, seconds), [])
@@ -315,14 +315,14 @@ OWN = [
         "one of the servers",  # which is "this server" from then on
         {
             _CUT_OFF: _server_action(
-                partial(_partition_server, seconds=_MAX_FAULT_S, both_ways=True), _PACKET_DROP, _MAX_FAULT_S
+                partial(_partition_server, seconds=_MAX_FAULT_S, both_directions=True), _PACKET_DROP, _MAX_FAULT_S
             )
         },
-        {_CUT_OFF: _server_action(partial(_partition_server, both_ways=True), _PACKET_DROP)},
+        {_CUT_OFF: _server_action(partial(_partition_server, both_directions=True), _PACKET_DROP)},
     ),
     Victim(
         "the connection to this server",
-        troubles={"is cut": _server_action(partial(_partition_server, both_ways=False), _PACKET_DROP)},
+        timed_faults={"is cut": _server_action(partial(_partition_server, both_directions=False), _PACKET_DROP)},
     ),
     Victim("a new server", {"joins": run(_add_server).hitting(_SCALE_UP_HIT)}),
     Victim(

@@ -103,14 +103,14 @@ class MarketplaceTraffic(Traffic):
             else attempt
         )
 
-    def explain(self, told: Collection[str]) -> Sequence[str]:
-        """Return the likely causes of the error messages, `told`, that customers received."""
-        if not told:
+    def explain(self, errors: Collection[str]) -> Sequence[str]:
+        """Return the likely causes of the error messages, `errors`, that customers received."""
+        if not errors:
             return []
         causes = [*self.system.find_corruption(), *self.system.client_errors()]
-        if any(SERVED_SIDE_HEADER in error for error in told):
+        if any(SERVED_SIDE_HEADER in error for error in errors):
             causes.append("the monolith had to respond in place of the listings service")
-        if any("temporarily_unavailable" in error for error in told):
+        if any("temporarily_unavailable" in error for error in errors):
             causes.append("customers got errors instead of a fallback response from the monolith")
         return causes
 

@@ -320,7 +320,7 @@ class Marketplace(Installation):
         if side == MONOLITH:
             require_capabilities(self.profile, "copier")
         database = stores.postgres(self, DATABASES[side])
-        return database.sql.ask(database.leader_address, statement, list(params))
+        return database.sql.ask(database.primary_address, statement, list(params))
 
     def log_events(self, workload: str, event: str) -> list[Mapping[str, Any]]:
         """Return the recent JSON log lines of a workload's ready pods whose `event` field has this value."""

@@ -53,7 +53,7 @@ class Trial:
     def shell(self, command, exit_codes=(0,)):
         path = f"{Path(HOLDFAST).parent}{os.pathsep}{os.environ['PATH']}"
         ran = self.run("sh", "-c", f"cd {shlex.quote(str(self.folder))} && {command}", env={"PATH": path})
-        assert ran.code in exit_codes, f"{command}\n{ran.trouble}"
+        assert ran.code in exit_codes, f"{command}\n{ran.problem}"
         return ran.text
 
     def kubectl(self, *arguments):
@@ -118,12 +118,12 @@ class Trial:
         """Run these scenarios. One that a busy host leaves inconclusive is repeated; one that fails is not."""
         for _ in range(_ATTEMPTS):
             ran = self.run(BEHAVE, *selection, env={"HOLDFAST_PROFILE": self._profile_file()})
-            assert re.search(r"scenarios? passed, 0 failed", ran.text), ran.trouble
+            assert re.search(r"scenarios? passed, 0 failed", ran.text), ran.problem
             selection = set(re.findall(r"INCONCLUSIVE after .*: (\S+\.feature:\d+)", ran.text))
             if not selection:
                 break
-        assert ran.code == 0, ran.trouble
-        assert re.search(r"\b[1-9]\d* scenarios? passed, 0 failed", ran.text), ran.trouble
+        assert ran.code == 0, ran.problem
+        assert re.search(r"\b[1-9]\d* scenarios? passed, 0 failed", ran.text), ran.problem
 
     def _profile_file(self):
         file = self.folder / "holdfast.yaml"

@@ -153,8 +153,8 @@ def test_no_fault_while_some_requests_keep_failing(site, fault):
     world = site.visited()
     error = refused(site, world, FAULTS[fault])
     assert not error.caused_by_own_load
-    assert '"notes"' in error.sentence
-    assert "status 500: Notes" in error.sentence
+    assert '"notes"' in error.problem
+    assert "status 500: Notes" in error.problem
     assert "status 500: Notes" in error.explanation.observations[0]
     assert len(site.asked) < 50 * WITHIN_S / 4, "it has not waited for the warm-up's limit"
 
@@ -193,7 +193,7 @@ def test_a_fault_without_a_warm_up_or_marks_is_refused_too(site):
         (pod, _) = world.installation.parts.ready_pods("server")
         injector(world).inject(PodDeleted("home", pod.name, by_force=True), [], [pod])
 
-    assert "no fault was injected" in refused(site, site.visited(), inject).sentence
+    assert "no fault was injected" in refused(site, site.visited(), inject).problem
 
 
 @pytest.mark.parametrize("fault", FAULTS)
@@ -231,10 +231,10 @@ def test_traffic_that_overloads_a_website_ends_without_the_run_and_is_not_repeat
     assert step.exception is None
     overload = caught.value
     assert overload.caused_by_own_load
-    assert "overloaded" in overload.sentence
-    assert '"notes"' in overload.sentence
+    assert "overloaded" in overload.problem
+    assert '"notes"' in overload.problem
     assert "most_per_second" in overload.remedy
-    assert refused(site, world, rollout.release).sentence == overload.sentence
+    assert refused(site, world, rollout.release).problem == overload.problem
 
     site.worker = None
     with pytest.raises(TrafficFails) as later:
@@ -261,7 +261,7 @@ def test_a_soak_test_ends_when_the_website_goes_down_under_it(site, monkeypatch)
     with pytest.raises(TrafficFails) as caught:
         soak_test.run_soak_test(world, "looking at pages", 600)
     assert caught.value.caused_by_own_load
-    assert "overloaded" not in caught.value.sentence
+    assert "overloaded" not in caught.value.problem
     assert "most_per_second" in caught.value.remedy
 
 

@@ -52,7 +52,7 @@ def test_a_failure_of_the_writer_beside_a_website_is_blamed_on_the_store(site):
     guard_of(world).add_companion(writer, 'the store "db"')
     replacement.start_counting_requests(world)
     fail_once(site, world, "beside")
-    assert refused(site, world, rollout.release).sentence.startswith('holdfast\'s own writes to the store "db" failed')
+    assert refused(site, world, rollout.release).problem.startswith('holdfast\'s own writes to the store "db" failed')
     writer.stop_all()
 
 

@@ -62,7 +62,7 @@ def test_each_json_access_to_an_unreadable_body_is_inconclusive(lab: Lab, system
 
 
 def test_a_text_that_is_too_long_to_pass_on(system: Any, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(queries, "_LONGEST_TOLD", 1000)
+    monkeypatch.setattr(queries, "_MAX_MESSAGE_LENGTH", 1000)
     answer = system.website.send("GET", "/long")
     with raises_explained(Unknown, headline="request less data"):
         USES["not in"](answer.text)

@@ -80,7 +80,7 @@ def fail_over(world: World, noun: str) -> ProviderFailover:
         before_poll=before_each_poll,
         restart_is_failover=store.address.restart_is_failover,
     )
-    return ProviderFailover(world, traffic, None, store, fault, missing=_MISSING).strike(fault)
+    return ProviderFailover(world, traffic, None, store, fault, missing=_MISSING).inject(fault)
 
 
 def declare_provider_failover(system: Installation, name: str) -> Hit:
@@ -108,7 +108,7 @@ def lock_host(world: World, host: str) -> None:
         return  # this scenario has the lock already
 
     def refuse(holder: str) -> None:
-        raise Refusal(f"{host} is being failed over by {holder}.", "Wait until it has finished.", ExitCode.IN_THE_WAY)
+        raise Refusal(f"{host} is being failed over by {holder}.", "Wait until it has finished.", ExitCode.CONFLICT)
 
     digest = hashlib.sha256(host.rstrip(".").encode()).hexdigest()[:16]
     lock = contextlib.ExitStack()
@@ -378,9 +378,9 @@ class ProviderFailover(Incident):
         server = "still the former primary" if poll.server == self.provider_fault.effect.before.server else poll.server
         return [f"the address points to a replica, which accepts no writes ({host}: {server})"]
 
-    def explain(self, seen: Measurement, limit: float) -> Sequence[str]:
-        """Return the likely causes if the measured downtime, `seen`, may exceed `limit` seconds."""
-        if seen.bounds.upper <= limit:
+    def explain(self, measurement: Measurement, limit: float) -> Sequence[str]:
+        """Return the likely causes if the measured downtime, `measurement`, may exceed `limit` seconds."""
+        if measurement.bounds.upper <= limit:
             return []
         return self.address_problems() or [
             f"the provider's failover takes longer than back_within_s ({limit:g} s) allows"

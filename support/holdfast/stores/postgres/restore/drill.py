@@ -144,7 +144,7 @@ class Drill:
         cycle = method.cycle()
         segment_size = 0 if method.pin().taken else wal.segment_size(database)
         drill = cls(world, database, restore, method, cycle, segment_size)
-        live = DrillServer(database.sql, database.leader_address, database.table)
+        live = DrillServer(database.sql, database.primary_address, database.table)
         drill.live_tables = read_statistics(live, database.entry.tables)
         start_traffic(world, database.write_slowly(writing.LONGEST_S + _WRITER_GRACE_S))
         drill._write_until_archived()
@@ -216,10 +216,10 @@ class Drill:
             if self.cycle.seconds > self.restore.rpo_s:
                 causes.append(self.cycle.setting)
             if not causes:
-                raise Unknown(f"holdfast cannot determine what to restore: it found {pin.told}.")
+                raise Unknown(f"holdfast cannot determine what to restore: it found {pin.description}.")
             raise restore_failure("There is no backup to restore", "", causes)
         plan = self.method.copy(pin, _new_copy_name())
-        live = DrillServer(self.database.writer_sql, self.database.leader_address, self.database.table)
+        live = DrillServer(self.database.writer_sql, self.database.primary_address, self.database.table)
         sql = self._copy_client(plan, self.database.credentials_for(self.database.account))
         into_table = bool(self.database.entry.account.table_schema) and plan.account is None
         monitor = RestoreMonitor(
@@ -265,7 +265,7 @@ class StartedRestore:
         limit = rto if limit is None else limit
         duration = self.monitor.wait(min(limit, rto + _COPY_GRACE_S / 2))
         RestoreMeasurement.from_bounds("time", duration, limit, duration.compare_with_limit(limit)).attach()
-        attach_measurements([("Time until the copy accepted a write", str(duration), self.pin.told)])
+        attach_measurements([("Time until the copy accepted a write", str(duration), self.pin.description)])
         if duration.compare_with_limit(limit) == "broken":
             raise self.monitor.timeout_error(duration, limit)
         if duration.compare_with_limit(limit) != "kept":
@@ -320,7 +320,7 @@ class StartedRestore:
         rows = copy.rows(traffic.ledger)
         tables = database.entry.tables
         ledger = compare_writes(attempts, rows, "the copy")
-        live = DrillServer(database.sql, database.leader_address, copy.table)
+        live = DrillServer(database.sql, database.primary_address, copy.table)
         copy_reader = DrillServer(self.drill.reader(self.monitor.plan), copy.address, copy.table)
         return RestoreComparison(
             self.pin,

@@ -109,7 +109,7 @@ class RestoreComparison:
 
     def judge(self, rpo: float) -> Broken | Unknown | None:
         """Return the error to raise unless the copy is intact and lost at most `rpo` seconds of data, or else None."""
-        observation = f"holdfast restored {self.pin.told}; {self.lost_writes_summary}"
+        observation = f"holdfast restored {self.pin.description}; {self.lost_writes_summary}"
         for headline, cause in self._find_defects():
             return restore_failure(headline, observation, [cause])
         for shortfall in self.shortfalls:

@@ -25,7 +25,7 @@ class LossWindow:
 class ArchiveState:
     """What the backup archive holds at one moment. Either `wal` or `taken` is set, unless there is no backup."""
 
-    told: str  # for the report, such as "the WAL up to 000000010000000000000007"
+    description: str  # for the report, such as "the WAL up to 000000010000000000000007"
     wal: str = ""  # the last archived segment
     taken: datetime | None = None  # a dump has everything that was confirmed before this time, on the cluster's clock
     exact: bool = True  # if False, the restore may pick up later data, which the drill still counts as lost

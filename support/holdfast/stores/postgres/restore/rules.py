@@ -1,6 +1,6 @@
 """The findings of a restore drill: each rule, and the functions that detect it. Their fixes are in words only.
 
-The drill passes in what it has read from the live server, the CronJob and the copy. A restore method in ways/ may also
+The drill passes in what it has read from the live server, the CronJob and the copy. A restore method may also
 report these rules from the output of its own tool.
 """
 
@@ -179,7 +179,7 @@ def detect_early_end(loss: RestoreLoss, pin: ArchiveState) -> Iterator[Finding]:
     """Check whether the copy lacks test writes that its backup should have."""
     if loss.missing_although_archived:
         rule = WAL_GAP if pin.wal else STALE
-        yield rule.found(f"the copy lacks {loss.missing_although_archived} writes that {pin.told} should have")
+        yield rule.found(f"the copy lacks {loss.missing_although_archived} writes that {pin.description} should have")
 
 
 def detect_old_data(shortfall: Shortfall, rpo_s: float) -> Iterator[Finding]:

@@ -39,7 +39,7 @@ class _SectionKind(Protocol):
 
 
 RESTORE_METHODS: Plugins[_SectionKind] = Plugins(
-    "holdfast.postgres_restores", "holdfast.stores.postgres.restore.ways.*.kind:KIND", "_"
+    "holdfast.postgres_restores", "holdfast.stores.postgres.restore.methods.*.kind:KIND", "_"
 )
 
 

@@ -22,7 +22,7 @@ _SEGMENT = re.compile(r"[0-9A-F]{24}(?!\.partial)")
 
 def read_loss_window(database: PostgresBase) -> LossWindow:
     """Return how long the live settings can keep a write out of the archive. Raises SqlError."""
-    state = database.writer_sql.ask(database.leader_address, _TIMEOUT)[0]
+    state = database.writer_sql.ask(database.primary_address, _TIMEOUT)[0]
     return rules.archiving_cycle(state["mode"], float(state["seconds"]))
 
 
@@ -31,7 +31,7 @@ def read_archive_state(database: PostgresBase, *, exact: bool = True) -> Archive
 
     After a crash or a timeline change, the server may report no segment. Both `wal` and `missing` are empty then.
     """
-    state = database.writer_sql.ask(database.leader_address, _ARCHIVER)[0]
+    state = database.writer_sql.ask(database.primary_address, _ARCHIVER)[0]
     if state["mode"] == "off":
         return ArchiveState("no WAL archive", missing=[rules.ARCHIVING_OFF_FINDING])
     behind = rules.detect_failing_archiver(state["failing"])
@@ -43,7 +43,7 @@ def read_archive_state(database: PostgresBase, *, exact: bool = True) -> Archive
 
 def segment_size(database: PostgresBase) -> int:
     """Return the size of a WAL segment in bytes. Raises SqlError."""
-    return int(database.writer_sql.value(database.leader_address, _SEGMENT_SIZE))
+    return int(database.writer_sql.value(database.primary_address, _SEGMENT_SIZE))
 
 
 def segment_end(segment: str, size: int) -> int:

@@ -38,7 +38,7 @@ def sample(database: PostgresBase, ledger: str, *, of_wal: bool) -> WriteCheckpo
     The WAL position is read only with `of_wal`, because a managed database may not report it.
     """
     query = _SAMPLE.format(position=_POSITION if of_wal else 0, table=database.table)
-    row = database.writer_sql.ask(database.leader_address, query, [ledger])[0]
+    row = database.writer_sql.ask(database.primary_address, query, [ledger])[0]
     return WriteCheckpoint(int(row["seq"]), int(row["position"]), database.system.cluster.now() + _TICK)
 
 

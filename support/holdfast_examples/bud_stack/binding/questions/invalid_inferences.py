@@ -163,7 +163,7 @@ def _revoke_key(system: Platform, key_id: str) -> float:
 def _expire_key(system: Platform, key_id: str) -> float:
     """Shorten an API key's lifetime in the database, wait for its expiry, and return that monotonic time."""
     statement = "UPDATE credential SET expires_at = now() + make_interval(secs => %s) WHERE id = %s"
-    system.fault_sql_client(APPLICATION_DB).ask(system.database.leader_address, statement, [_KEY_LIFETIME_S, key_id])
+    system.fault_sql_client(APPLICATION_DB).ask(system.database.primary_address, statement, [_KEY_LIFETIME_S, key_id])
     expires_at = time.monotonic() + _KEY_LIFETIME_S
     checks.sleep_until(system.world, expires_at)
     return expires_at

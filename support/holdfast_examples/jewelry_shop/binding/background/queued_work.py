@@ -82,7 +82,7 @@ def assert_accepted_jobs_finished(world: World, limit: float) -> None:
 def require_cache_failover(failover: Failover, system: Shop) -> None:
     """Raise Unknown unless the cache has a new primary, because otherwise no failover was tested."""
     view = system.cache.view()
-    if view.master is None or view.master.pod.name == failover.leader.name:
+    if view.master is None or view.master.pod.name == failover.primary.name:
         raise Unknown(f"the cache did not fail over to a new primary while jobs were being submitted: {view}")
 
 

@@ -60,7 +60,7 @@ class UnsignedMessage:
     `about` is the id of the workload or server that it concerns. `at` is its Unix time on the cluster's clock.
     """
 
-    way: TlsEndpoint
+    endpoint: TlsEndpoint
     path: str
     addressee: str
     sender: str
@@ -79,7 +79,7 @@ class UnsignedMessage:
             compute_signature(claimed.key, claimed.method, claimed.path, claimed.addressee, stamp, claimed.body),
         )
         names = (f"X-Persys-{name}" for name in ("Sender", "Timestamp", "Nonce", "Signature"))
-        return self.way.build_request("POST", self.path, self.body, dict(zip(names, values, strict=True)))
+        return self.endpoint.build_request("POST", self.path, self.body, dict(zip(names, values, strict=True)))
 
 
 def _read_shared_key(cloud: Cloud) -> bytes:
@@ -157,7 +157,10 @@ def _started_once_check(cloud: Cloud, messages: Sequence[UnsignedMessage]) -> Ca
 
 # Table cell -> (function that turns a message into a forged request, expected rejection reason).
 _FORGERIES: Mapping[str, tuple[Callable[[UnsignedMessage], EndpointRequest], str]] = {
-    "no signature": (lambda message: message.way.build_request("POST", message.path, message.body), "auth_missing"),
+    "no signature": (
+        lambda message: message.endpoint.build_request("POST", message.path, message.body),
+        "auth_missing",
+    ),
     "a wrong key": (lambda message: message.signed(key=secrets.token_bytes(len(message.key))), "auth_signature"),
     "a signature made for other content": (lambda message: message.signed(body=f"{message.body} "), "auth_signature"),
     "a signature made for another address": (lambda message: message.signed(path="/compose/run"), "auth_signature"),

@@ -113,7 +113,7 @@ class CloudNativePG(BySql):
     def __init__(self, database: Store) -> None:
         self._database, self._system = database, database.system
 
-    def leader(self, address: Json) -> str:
+    def recorded_primary(self, address: Json) -> str:
         """Return the primary's name from the Cluster's status, or "<old>, then <new>" while it is changing."""
         del address
         status = self._read_cluster_object().get("status", {})
@@ -133,13 +133,13 @@ class CloudNativePG(BySql):
     def history(self) -> list[list[Any]]:
         """Return the history of changes of primary. It has one entry, because the operator records only the last."""
         status = self._read_cluster_object().get("status", {})
-        changed_at, leader = status.get("currentPrimaryTimestamp", ""), status.get("currentPrimary", "")
-        return [[status.get("timelineID", 0) - 1, 0, "the operator chose a new primary", changed_at, leader]]
+        changed_at, primary = status.get("currentPrimaryTimestamp", ""), status.get("currentPrimary", "")
+        return [[status.get("timelineID", 0) - 1, 0, "the operator chose a new primary", changed_at, primary]]
 
-    def handover(self, leader: Pod, candidate: str, *, awaited: bool) -> Fault:
+    def handover(self, primary: Pod, candidate: str, *, awaited: bool) -> Fault:
         """Return a fault that requests a switchover to `candidate`, or to the first replica if that is empty."""
         chosen = candidate or next((pod.name for pod in self._database.followers()), "")
-        return CnpgSwitchover(self._system.namespace, self._database.entry.name, leader.name, chosen, awaited)
+        return CnpgSwitchover(self._system.namespace, self._database.entry.name, primary.name, chosen, awaited)
 
     def _read_cluster_object(self) -> Json:
         return self._system.cluster.get("clusters", self._database.entry.name, self._system.namespace)

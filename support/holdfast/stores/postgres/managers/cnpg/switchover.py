@@ -32,26 +32,26 @@ class CnpgSwitchover(BaseFault, NothingToRevert):
 
     namespace: str
     database: str  # the name of the Cluster object
-    leader: str
+    primary: str
     candidate: str
     awaited: bool
     why: str = field(default="a switchover is not reverted, because any member may be the primary", init=False)
 
     @property
     def aimed_at(self) -> Sequence[str]:
-        return [self.leader]
+        return [self.primary]
 
     @property
     def target(self) -> str:
-        return f"leader {self.leader} to {self.candidate}"
+        return f"leader {self.primary} to {self.candidate}"
 
     def precheck(self, cluster: Cluster) -> str:
         """Raise FaultFailed unless the expected member is the primary and there is a candidate. Describe the state."""
         primary = self._read_current_primary(cluster)
-        if primary != self.leader:
-            raise FaultFailed(f"expected {self.leader} to be the primary, but {primary or 'no member'} is")
+        if primary != self.primary:
+            raise FaultFailed(f"expected {self.primary} to be the primary, but {primary or 'no member'} is")
         if not self.candidate:
-            raise FaultFailed(f"no replica is ready to take over from {self.leader}")
+            raise FaultFailed(f"no replica is ready to take over from {self.primary}")
         return f"{primary} is the primary"
 
     def inject(self, cluster: Cluster) -> None:
@@ -62,13 +62,13 @@ class CnpgSwitchover(BaseFault, NothingToRevert):
     def verify_injected(self, cluster: Cluster, within: float) -> str:
         """Wait until the candidate is the primary if `awaited` is set, and return a description of what happened."""
         if not self.awaited:
-            return f"the operator was asked to replace {self.leader} by {self.candidate}"
+            return f"the operator was asked to replace {self.primary} by {self.candidate}"
 
         reason = "Another database member must become the primary"
         primary = wait_for_evidence(
             lambda _: self._read_current_primary(cluster), equal_to(self.candidate), within, reason
         )
-        return f"{primary} has replaced {self.leader} as the primary"
+        return f"{primary} has replaced {self.primary} as the primary"
 
     def _read_current_primary(self, cluster: Cluster) -> str:
         body = cluster.get("clusters", self.database, self.namespace)

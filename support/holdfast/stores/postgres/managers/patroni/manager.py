@@ -40,7 +40,7 @@ class Patroni:
         self._scheme = ""  # "http" or "https", once the API has responded
         self._dcs_kinds = ("endpoints", "configmaps")  # the kind that has last had one of Patroni's keys comes first
 
-    def leader(self, address: Json) -> str:
+    def recorded_primary(self, address: Json) -> str:
         """Return the name of the primary that Patroni has recorded, or an empty string.
 
         `address` is the write Service's Endpoints object. Patroni often keeps its leader key there, so reading it first
@@ -85,7 +85,7 @@ class Patroni:
         members = self._get_json("/cluster").get("members", [])
         return [str(member["name"]) for member in members if member.get("state", "running") not in _RUNNING_STATES]
 
-    def demand_access(self, pods: Sequence[Pod], errors: Mapping[str, str]) -> None:
+    def require_access(self, pods: Sequence[Pod], errors: Mapping[str, str]) -> None:
         """Raise AccessDenied if the pods' errors mean that holdfast is blocked from Patroni's REST API."""
         self._access.raise_if_blocked(pods, errors, running=len(pods) >= self._database.entry.min_pods)
 
@@ -105,16 +105,16 @@ class Patroni:
         entries: list[list[Any]] = recorded or self._get_json("/history")
         return entries or []
 
-    def handover(self, leader: Pod, candidate: str, *, awaited: bool) -> Fault:
+    def handover(self, primary: Pod, candidate: str, *, awaited: bool) -> Fault:
         """Return a fault that requests a switchover to `candidate`. With `awaited`, it fails unless that happens."""
         fault_class = PatroniSwitchover if awaited else PatroniSwitchoverRequest
 
         def read_primary() -> str:
-            return next(iter(self.named_by(leader, _REQUEST_TIMEOUT_S)[0] or ()), "")
+            return next(iter(self.named_by(primary, _REQUEST_TIMEOUT_S)[0] or ()), "")
 
         read_primary()  # this detects whether the API uses HTTP or HTTPS
-        place, scheme = self._database.place(leader), self._scheme or "http"
-        return fault_class(place, leader.name, candidate, self._entry.port, scheme=scheme, read_primary=read_primary)
+        place, scheme = self._database.place(primary), self._scheme or "http"
+        return fault_class(place, primary.name, candidate, self._entry.port, scheme=scheme, read_primary=read_primary)
 
     def drops_slot(self, name: str) -> bool:
         """Return whether Patroni drops this replication slot when its member leaves the DCS. Permanent slots stay."""

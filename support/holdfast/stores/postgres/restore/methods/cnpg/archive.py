@@ -9,7 +9,7 @@ from holdfast.plugin.discovery import Json
 from holdfast.plugin.faults import Cluster
 from holdfast.plugin.kube import find
 from holdfast.plugin.restore import reject_restore
-from holdfast.stores.postgres.restore.ways.cnpg.section import OBJECT_STORES
+from holdfast.stores.postgres.restore.methods.cnpg.section import OBJECT_STORES
 
 PLUGIN = "barman-cloud.cloudnative-pg.io"
 _CREDENTIALS = ("s3Credentials", "azureCredentials", "googleCredentials")

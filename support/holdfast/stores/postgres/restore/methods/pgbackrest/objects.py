@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from importlib.resources import files
 
 from holdfast.plugin.discovery import Json
-from holdfast.stores.postgres.restore.ways.pgbackrest.section import PgBackRestSection
+from holdfast.stores.postgres.restore.methods.pgbackrest.section import PgBackRestSection
 
 PORT = 5432
 COPY, FILES, CREDENTIALS = "/holdfast/copy", "/holdfast/files", "/holdfast/credentials"

@@ -13,10 +13,10 @@ from holdfast.plugin.restore import check_restore_namespace, reject_restore
 from holdfast.plugin.store import Change, Finding, SqlAccount, Unknown, mask_secrets
 from holdfast.stores.postgres.accounts import PostgresBase
 from holdfast.stores.postgres.restore import rules, wal
+from holdfast.stores.postgres.restore.methods.cnpg import draft, network_rules
+from holdfast.stores.postgres.restore.methods.cnpg.archive import Archive, archive_of
+from holdfast.stores.postgres.restore.methods.cnpg.section import CLUSTERS, RecoverySection
 from holdfast.stores.postgres.restore.restore_method import ArchiveState, CopyPlan, LossWindow
-from holdfast.stores.postgres.restore.ways.cnpg import draft, network_rules
-from holdfast.stores.postgres.restore.ways.cnpg.archive import Archive, archive_of
-from holdfast.stores.postgres.restore.ways.cnpg.section import CLUSTERS, RecoverySection
 
 _ADD_ARCHIVE = Change("Give the Cluster an object store, by the Barman Cloud plugin, and a ScheduledBackup.")
 _BACK_UP = Change("Take a Backup, and keep a ScheduledBackup. A new `destinationPath` or `serverName` starts empty.")

@@ -11,8 +11,8 @@ from collections.abc import Sequence
 from holdfast.plugin.discovery import Json
 from holdfast.plugin.restore import COPY
 from holdfast.plugin.store import SqlAccount
-from holdfast.stores.postgres.restore.ways.cnpg.archive import PLUGIN, Archive
-from holdfast.stores.postgres.restore.ways.cnpg.section import API, PLUGIN_API, RecoverySection
+from holdfast.stores.postgres.restore.methods.cnpg.archive import PLUGIN, Archive
+from holdfast.stores.postgres.restore.methods.cnpg.section import API, PLUGIN_API, RecoverySection
 
 _COPIED_FIELDS = (
     *("imagePullPolicy", "imagePullSecrets", "postgresUID", "postgresGID", "resources", "ephemeralVolumesSizeLimit"),

@@ -14,10 +14,10 @@ from holdfast.plugin.restore import NAMESPACE
 from holdfast.plugin.store import ExitCode, Finding, Refusal, SqlAccount, SqlError, Unknown, mask_secrets
 from holdfast.stores.postgres.accounts import PostgresBase
 from holdfast.stores.postgres.restore import rules, schedule
+from holdfast.stores.postgres.restore.methods.pg_dump import courier
+from holdfast.stores.postgres.restore.methods.pg_dump.objects import PORT, READER_PORT, USER, DumpManifests
+from holdfast.stores.postgres.restore.methods.pg_dump.section import DumpSection
 from holdfast.stores.postgres.restore.restore_method import ArchiveState, CopyPlan, LossWindow
-from holdfast.stores.postgres.restore.ways.pg_dump import courier
-from holdfast.stores.postgres.restore.ways.pg_dump.objects import PORT, READER_PORT, USER, DumpManifests
-from holdfast.stores.postgres.restore.ways.pg_dump.section import DumpSection
 
 _RULES = {
     courier.MISSING: rules.NO_BACKUP,
@@ -152,7 +152,7 @@ class DumpRestore:
     def _live_settings(self) -> dict[str, str]:
         """Return the live server's major version, encoding and roles, as environment variables for server.sh."""
         try:
-            [row] = self._database.writer_sql.ask(self._database.leader_address, _SETTINGS_SQL)
+            [row] = self._database.writer_sql.ask(self._database.primary_address, _SETTINGS_SQL)
         except SqlError as error:
             raise Unknown(f"the version of the live database cannot be read: {error}") from error
         return {"MAJOR": str(row["major"]), "ENCODING": str(row["encoding"]), "CREATE_ROLES": row["create_roles"]}

@@ -10,7 +10,7 @@ from holdfast.plugin.discovery import Json
 from holdfast.plugin.faults import ApiError, Cluster
 from holdfast.plugin.kube import find
 from holdfast.plugin.restore import namespace_peer, reject_restore
-from holdfast.stores.postgres.restore.ways.cnpg.section import AllowedNetwork
+from holdfast.stores.postgres.restore.methods.cnpg.section import AllowedNetwork
 
 _OPERATORS = {"namespaceSelector": {}, "podSelector": {"matchLabels": {"app.kubernetes.io/name": "cloudnative-pg"}}}
 FROM_OPERATOR = {"from": [_OPERATORS], "ports": [{"port": 8000, "protocol": "TCP"}]}  # the instance's status, no SQL
