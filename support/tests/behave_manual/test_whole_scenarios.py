@@ -90,6 +90,12 @@ def test_a_wildcard_does_not_reach_shipped_faults_through_a_topic(project, dry_r
     assert KILL not in dry_run("holdfast test --tags 'not @fail*'")
 
 
+def test_a_teams_own_id_tag_selects_no_shipped_fault(project, dry_run):
+    project.write("features/till.feature", f"@id.4\n{FEATURE}")
+    assert "Your project uses @id.4" in dry_run("holdfast test --tags @id.4", ExitCode.USAGE)
+    assert "A wildcard" in dry_run("holdfast test --tags '@id.*'", ExitCode.USAGE)
+
+
 def test_the_prefix_all_is_refused_with_the_plain_tag_as_the_remedy(dry_run):
     assert "Did you mean @failover?" in dry_run("holdfast test --tags 'not @all.failover'", ExitCode.UNKNOWN_TAG)
 

@@ -13,6 +13,7 @@ from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.feature_files import team_tags_as_written
 from holdfast.base.paths import is_user_feature, workspace_dir
 from holdfast.base.topics import TOPICS
+from holdfast.report.scenario_ids import ID_PREFIX
 from holdfast.runner import on_request
 from holdfast.runner.order import injects_faults, selected_scenarios
 from holdfast.runner.reading import allure_plan
@@ -49,7 +50,7 @@ def reject_selection_by_team_tags(
 ) -> None:
     """Raise Refusal if a shipped fault is selected only by a tag that may have been meant for the team's scenarios.
 
-    That is a shipped tag that the team uses too, such as @failover, or a topic that only a wildcard matches.
+    That is a shipped tag that the team uses too, such as @failover, or a topic or id that only a wildcard matches.
     For plain behave without paths, it is also an everyday tag such as @critical that the team uses too.
     `has_paths` means that the command line has paths. If such tags account for everything that is selected in those
     paths, the user must have meant the shipped scenarios, and nothing is raised.
@@ -59,11 +60,14 @@ def reject_selection_by_team_tags(
     faults = _shipped_faults(features, config)
     if not (named_tags and faults):
         return
-    shipped_tags = {*TOPICS, *(item.tag for item in document_items() if item.tag_is_fallback)}
+    topics_and_ids = set(TOPICS)
+    for scenario in faults:
+        topics_and_ids.update(tag for tag in scenario.effective_tags if tag.startswith(ID_PREFIX))
+    shipped_tags = {*topics_and_ids, *(item.tag for item in document_items() if item.tag_is_fallback)}
     if is_plain_behave:
         shipped_tags |= _EVERYDAY_TAGS
     shared_tags = shipped_tags & named_tags & _team_tags(features)
-    doubtful_tags = shared_tags | (TOPICS.keys() - named_tags)
+    doubtful_tags = shared_tags | (topics_and_ids - named_tags)
     selection = parse_selection(expressions, unexpanded=shared_tags)
 
     def is_selected_anyway(scenario: Any) -> bool:
@@ -83,7 +87,9 @@ def reject_selection_by_team_tags(
         if shared_tags <= _EVERYDAY_TAGS:
             remedy += " To run both, use `holdfast test`."
     else:
-        topics = " or ".join(f"@{tag}" for tag in sorted(doubtful_tags & fault.effective_tags))
+        candidates = sorted(doubtful_tags & fault.effective_tags)
+        matched = [tag for tag in candidates if not selection.check(fault.effective_tags - {tag})]
+        topics = " or ".join(f"@{tag}" for tag in matched or candidates)
         problem = f"A wildcard in --tags also selects {example}."
         remedy = f"To run them, write {topics} in full. Otherwise narrow the pattern."
     raise Refusal(problem, remedy, ExitCode.USAGE)
