@@ -134,7 +134,7 @@ def explanation_of(error: BaseException) -> Explanation:
         return error.shown_explanation.with_one_line_headline()
     if len(error.args) == 1 and isinstance(error.args[0], Explanation):  # as in `assert condition, Explanation(...)`
         return error.args[0].with_one_line_headline()
-    return as_explanation(str(error))
+    return as_explanation(str(error).strip())
 
 
 def full_messages_of(error: BaseException | None) -> str:

@@ -116,9 +116,9 @@ def describe_error(error: BaseException) -> Explanation:
     if not text:
         return Explanation(_EMPTY_ASSERTION_MESSAGE if isinstance(error, AssertionError) else type(error).__name__)
     explanation = explanation_of(error)
-    if text != str(explanation):
+    if text != str(explanation).rstrip():
         explanation = redact_explanation(explanation)
-    if text != str(explanation):  # such as hamcrest's messages, which begin and end with a line break
+    if text != str(explanation).rstrip():  # such as a secret that spans two fields, or a leading line break
         explanation = replace(as_explanation(text), findings=explanation.findings, stop=explanation.stop)
     if isinstance(error, AssertionError) or is_self_explanatory(error):
         return explanation

@@ -183,3 +183,8 @@ def test_similar_observations_leave_room_for_a_different_one():
     observations = ["status 500: a", "status 500: b", "status 500: c", "no preStop hook"]
     (shown,) = _reasons(Explanation("It is down.", observations=observations), observations)
     assert shown.text == "status 500: a; status 500: b; no preStop hook"
+
+
+def test_a_failure_that_ends_with_a_line_break_keeps_its_fields():
+    explanation = describe_error(Broken(Explanation("It failed.", causes=["a full disk"], observations=["boom\n"])))
+    assert list(explanation.causes) == ["a full disk"]
