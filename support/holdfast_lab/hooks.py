@@ -8,13 +8,12 @@ from dataclasses import dataclass
 
 from holdfast.base.errors import Refusal
 from holdfast.base.feature_files import features_of
-from holdfast.base.paths import is_user_feature
+from holdfast.base.paths import is_user_feature, system_of
 from holdfast.base.progress import ProgressReporter
 from holdfast.clusters import choice
 from holdfast.kube import ApiError, Cluster
 from holdfast.profiles import DEFAULT_PROFILE, Profile, load_profile
 from holdfast.report import report
-from holdfast.report.labels import system_of
 from holdfast.report.unreached import TEAM_FEATURES
 from holdfast.runner.order import selected_scenario_tags
 from holdfast.runner.reading import selection

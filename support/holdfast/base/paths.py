@@ -11,6 +11,7 @@ PROFILE_FILE = "holdfast.yaml"  # the default profile, which also marks the root
 _CLONE_FILES = ("support/holdfast/base/paths.py", "features/requirements", "steps")
 
 _project_dir: Path | None = None
+NO_SYSTEM = "suite"  # the system of a feature that is not in any system's folder
 
 
 def cache_dir() -> Path:
@@ -124,3 +125,14 @@ def is_user_feature(feature_file: str | Path) -> bool:
     """Return whether a feature file is the user's rather than a shipped one."""
     path = os.path.abspath(feature_file) + os.sep
     return not any(path.startswith(os.path.join(folder, "")) for folder in shipped_features())
+
+
+def system_of(filename: str) -> str:
+    """Return the system that a feature file belongs to: its top folder under `features`, or else its parent folder."""
+    parts = Path(filename).parts[:-1]
+    if "features" not in parts and not Path(filename).is_absolute():  # behave may have started inside features/
+        parts = path_in_workspace(filename).parts[:-1]
+    if "features" in parts:
+        below = parts[len(parts) - parts[::-1].index("features") :]
+        return below[0] if below else NO_SYSTEM
+    return parts[-1] if parts else NO_SYSTEM

@@ -23,7 +23,7 @@ from behave.runner_util import PathManager, exec_file
 from behave.step_registry import setup_step_decorators
 
 from holdfast.base.errors import Refusal
-from holdfast.base.paths import examples_dir, resolved_source_file, shipped_dir
+from holdfast.base.paths import examples_dir, resolved_source_file, shipped_dir, system_of
 from holdfast.checks import dependencies, inspections, named_stores, network_policies, nodes, served
 from holdfast.checks.calls import call_counts, proxy_faults
 from holdfast.checks.configuration import secrecy, uses
@@ -39,7 +39,6 @@ from holdfast.language.wording.translator import Translator
 from holdfast.profiles import GENERAL_FOLDERS, Profile, known_profiles, load_profile, profile_names
 from holdfast.profiles.stores import QUEUE, nouns_of
 from holdfast.profiles.systems import SYSTEMS, System, Words, resolved, systems_in
-from holdfast.report.labels import system_of
 from holdfast.scenario import incident
 from holdfast.scenario.injection import disturbances
 from holdfast.scenario.injection.victim import Victim, merge_victims

@@ -12,10 +12,10 @@ from pathlib import Path
 from typing import Any
 
 from holdfast.base.explanation import labelled
+from holdfast.base.paths import NO_SYSTEM
 from holdfast.report.attempts import CONFIG_DIGEST_LABEL, SETTINGS_LABEL
 from holdfast.report.labels import (
     AGREED_LIMIT_PREFIX,
-    NO_SYSTEM,
     RUN_ERRORS_GROUP,
     STABLE_FEATURE_LABEL,
     STABLE_SCENARIO_LABEL,

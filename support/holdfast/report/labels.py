@@ -7,7 +7,6 @@ from __future__ import annotations
 import html
 import re
 from collections.abc import Iterable
-from pathlib import Path
 from typing import Any
 
 from allure_commons.mapping import labels_set, parse_tag
@@ -16,13 +15,12 @@ from allure_commons.utils import md5, platform_label
 from behave.model import ScenarioOutlineBuilder, Tag
 
 from holdfast.base.catalogue import promises
-from holdfast.base.paths import is_user_feature, path_in_workspace
+from holdfast.base.paths import is_user_feature, path_in_workspace, system_of
 from holdfast.report.scenario_ids import bare_name_of, id_of, rule_of, stable_names_of
 
 # The id of a promise as tags carry it: AB-205, AB-1152, AB-H-09, AB-S-28.
 REQUIREMENT = re.compile(r"[A-Z]{2,3}(?:-[A-Z])?-\d{2,4}")
 REQUIREMENT_LABEL = "requirement"  # the result label that holds a promise id
-NO_SYSTEM = "suite"  # the system of a feature that is not in any system's folder
 # The group and the name of the result for an error outside any scenario. Both are part of its history id.
 RUN_ERRORS_GROUP = "around the scenarios"
 RUN_ERROR_NAME = "The run as a whole"
@@ -36,17 +34,6 @@ STABLE_TEXT_PARAMETER = "stable_text"
 # Tags for behave itself, not for readers.
 _HIDDEN_TAG_PREFIXES = ("fixture.", "use.with_", "not.with_", "active.with_")
 _BOLD = re.compile(r"\*\*(.+?)\*\*")
-
-
-def system_of(filename: str) -> str:
-    """Return the system that a feature file belongs to: its top folder under `features`, or else its parent folder."""
-    parts = Path(filename).parts[:-1]
-    if "features" not in parts and not Path(filename).is_absolute():  # behave may have started inside features/
-        parts = path_in_workspace(filename).parts[:-1]
-    if "features" in parts:
-        below = parts[len(parts) - parts[::-1].index("features") :]
-        return below[0] if below else NO_SYSTEM
-    return parts[-1] if parts else NO_SYSTEM
 
 
 def promise_of(step: Any) -> str:

@@ -11,7 +11,7 @@ from holdfast.base.catalogue import document_items, promises
 from holdfast.base.errors import Refusal
 from holdfast.base.feature_files import features_of
 from holdfast.base.files import write_atomically
-from holdfast.base.paths import is_user_feature
+from holdfast.base.paths import is_user_feature, system_of
 from holdfast.base.progress import ProgressReporter
 from holdfast.clusters import lab
 from holdfast.facts import folders
@@ -24,7 +24,7 @@ from holdfast.report.chat import messages
 from holdfast.report.exports.document import document_of
 from holdfast.report.exports.files import write_exports
 from holdfast.report.feature_text import protect_stored_names
-from holdfast.report.labels import RUN_ERROR_NAME, system_of
+from holdfast.report.labels import RUN_ERROR_NAME
 from holdfast.report.metrics import read_latencies
 from holdfast.report.model import read_run
 from holdfast.report.outages import read_fault_outages

@@ -17,12 +17,11 @@ from typing import Any
 
 from behave.model import Step, Tag
 
-from holdfast.base.paths import PROFILE_FILE, is_user_feature
+from holdfast.base.paths import NO_SYSTEM, PROFILE_FILE, is_user_feature, system_of
 from holdfast.language.own_steps import meaning_of
 from holdfast.profiles import GENERAL_FOLDERS, Profile
 from holdfast.profiles.stores import KINDS, QUEUE
 from holdfast.profiles.systems import SYSTEMS
-from holdfast.report.labels import NO_SYSTEM, system_of
 from holdfast.report.scenario_ids import id_of, stable_names_of, when_steps
 from holdfast.runner.agreed_limits import apply_limits
 

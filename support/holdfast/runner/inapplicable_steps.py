@@ -12,7 +12,7 @@ from typing import Any
 
 from behave.step_registry import StepRegistry
 
-from holdfast.base.paths import is_user_feature, resolved_source_file
+from holdfast.base.paths import is_user_feature, resolved_source_file, system_of
 from holdfast.journeys import step_text, validation
 from holdfast.language import vocabulary
 from holdfast.language.own_steps import meaning_of, readings_of, registry
@@ -25,7 +25,6 @@ from holdfast.profiles.limit_checks import whole_words
 from holdfast.profiles.stores import KINDS
 from holdfast.profiles.subject import narrow_profile
 from holdfast.profiles.systems import SYSTEMS, systems_in
-from holdfast.report.labels import system_of
 from holdfast.runner.basic_steps import find_unopened_pages, why_cannot_run
 from holdfast.runner.feature_targets import ANY_STORE, entries_tested_by, runs_for
 from holdfast.runner.tags import needs

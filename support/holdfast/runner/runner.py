@@ -22,7 +22,7 @@ from holdfast.base.feature_files import read
 from holdfast.base.feature_settings import use_language
 from holdfast.base.interrupts import terminate_with_parent
 from holdfast.base.loading import gc_paused
-from holdfast.base.paths import is_user_feature, shipped_dir, use_workspace_of, workspace_dir
+from holdfast.base.paths import is_user_feature, shipped_dir, system_of, use_workspace_of, workspace_dir
 from holdfast.base.stops import StopMarker
 from holdfast.base.terminal import HEARTBEAT
 from holdfast.clusters import choice
@@ -37,7 +37,7 @@ from holdfast.report import result_files
 from holdfast.report.behave_record import recorded
 from holdfast.report.console import RunnerNameFilter, escape_unencodable_output
 from holdfast.report.feature_text import protect_features
-from holdfast.report.labels import separate_duplicates, system_of
+from holdfast.report.labels import separate_duplicates
 from holdfast.runner import (
     formatter_setup,
     on_request,

@@ -11,9 +11,9 @@ from typing import Any
 
 from holdfast.base.catalogue import promises
 from holdfast.base.errors import Refusal
+from holdfast.base.paths import system_of
 from holdfast.language.own_steps import meaning_of
 from holdfast.profiles.names import GENERAL_FOLDERS
-from holdfast.report.labels import system_of
 from holdfast.runner.order import injects_faults
 
 

@@ -16,7 +16,7 @@ from behave.model import Step
 from behave.step_registry import StepRegistry
 
 from holdfast.base.feature_files import features_of
-from holdfast.base.paths import is_user_feature
+from holdfast.base.paths import is_user_feature, system_of
 from holdfast.journeys.step_text import CUSTOMER_PATTERN
 from holdfast.language.own_steps import readings_of
 from holdfast.language.wording import similarity
@@ -28,7 +28,6 @@ from holdfast.language.wording.translator import Translator
 from holdfast.migrations.steps import successors
 from holdfast.profiles.stores import CACHE, DATABASE, QUEUE
 from holdfast.profiles.systems import SYSTEMS
-from holdfast.report.labels import system_of
 from holdfast.runner.inapplicable_steps import applicability_in
 from holdfast.runner.step_examples import action_examples, unchecked_examples, with_sample_values
 

@@ -301,6 +301,7 @@ def test_the_busiest_zone_is_lost_and_single_zone_workloads_are_blamed(scenario:
 def test_a_failure_domain_with_a_primary_is_chosen_last() -> None:
     cache = RedisStore.__new__(RedisStore)
     cache.name, cache.leading_pod = "cache", lambda: fake(node="two")
+    cache.entry = fake(has_pods=True)
     pods = [fake(node=node) for node in ("two", "two", "three")]
     system = fake(website_workloads=["site"], workloads=[cache], parts=fake(ready_pods=lambda _: pods))
     assert failure_domains.node_with_website(system) == ("three", [])

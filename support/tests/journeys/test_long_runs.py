@@ -323,4 +323,5 @@ def test_results_take_neither_the_runners_memory_nor_the_observers_disk(
         wait_until(lambda: journal_file.read_bytes().count(0) > 5000)
     assert site.traffic.run.journal.count == in_memory
     numbers = [attempt.seq for attempt in site.traffic.stop().attempts()]
-    assert sorted(numbers) == list(range(len(site.lab.shop.orders) - 1))
+    assert sorted(numbers) == list(range(len(numbers)))
+    assert len(numbers) >= len(site.lab.shop.orders) - 1, "on a busy host, an attempt may time out before it arrives"

@@ -10,8 +10,9 @@ from allure_behave.utils import get_fullname
 from behave.runner_util import FeatureLineDatabase
 
 from holdfast.base.feature_files import read
+from holdfast.base.paths import system_of
 from holdfast.migrations.results import convert_result
-from holdfast.report.labels import case_id_of, history_id_of, name_of, parameters_of, system_of
+from holdfast.report.labels import case_id_of, history_id_of, name_of, parameters_of
 from holdfast.report.scenario_ids import stable_names_of, when_steps
 from holdfast.report.verdict import parse_result
 from holdfast.runner.reading import allure_plan

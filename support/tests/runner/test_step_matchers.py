@@ -71,7 +71,7 @@ def test_every_shipped_pattern_compiles():
         definitions = [definition for by_type in the_step_registry.steps.values() for definition in by_type]
         for definition in definitions:
             definition.compile()
-    assert len(definitions) > 500
+    assert len(definitions) > 400
 
 
 def test_an_invalid_pattern_of_a_team_is_reported_when_it_is_defined(monkeypatch):

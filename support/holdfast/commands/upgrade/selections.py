@@ -10,9 +10,8 @@ from functools import cache
 from pathlib import Path
 
 from holdfast.base.feature_files import features_of
-from holdfast.base.paths import shipped_dir
+from holdfast.base.paths import shipped_dir, system_of
 from holdfast.migrations import titles
-from holdfast.report.labels import system_of
 from holdfast.report.scenario_ids import bare_name_of
 from holdfast.runner.reading.names import faults_of, matches
 

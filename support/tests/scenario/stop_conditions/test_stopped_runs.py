@@ -15,6 +15,7 @@ from holdfast.base.explanation import WHY
 from holdfast.base.progress import ProgressReporter
 from holdfast.base.stops import StopMarker, TrippedCondition
 from holdfast.commands.test.in_cluster import _Run
+from holdfast.migrations.results import convert_result
 from holdfast.report import first_page
 from holdfast.report.chat import messages
 from holdfast.report.model import read_run
@@ -156,7 +157,7 @@ def test_the_report_shows_the_stop_and_the_run_can_be_continued(stopped: tuple[R
     assert (again.code, (tmp_path / "two.was").exists()) == (ExitCode.OK, True), again.text
 
 
-def test_no_promise_of_a_stopped_scenario_is_judged_by_its_earlier_steps() -> None:
+def test_no_promise_of_a_stopped_scenario_is_judged_by_its_earlier_steps(tmp_path: Path) -> None:
     steps = [
         {"status": status, "parameters": [{"name": PROMISE_PARAMETER, "value": promise}]}
         for promise, status in (("PG-103", "passed"), ("PG-104", "failed"))
@@ -164,7 +165,9 @@ def test_no_promise_of_a_stopped_scenario_is_judged_by_its_earlier_steps() -> No
     labels = [{"name": "requirement", "value": promise_id} for promise_id in ("PG-103", "PG-104")]
     told = {"name": "a", "status": "broken", "labels": labels, "steps": steps}
     assert [finding.status for finding in parse_result(told).split_by_promise()] == ["passed", "failed"]
-    stopped = parse_result(told | {"statusDetails": {"message": f"Inconclusive: {SENTENCE}"}})
+    told["statusDetails"] = {"message": f"Inconclusive: {SENTENCE}"}
+    convert_result(told, tmp_path)
+    stopped = parse_result(told)
     assert [finding.status for finding in stopped.split_by_promise()] == ["broken"]
 
 
