@@ -12,10 +12,10 @@ from holdfast.language.grammar import then, when
 from holdfast.scenario.world import Context
 
 
-@when("a pod that {demand:Demand} is started")
-def pod_is_started(context: Context, demand: str) -> None:
+@when("a pod that {pod_request:PodRequest} is started")
+def pod_is_started(context: Context, pod_request: str) -> None:
     """Test the namespace's quota by trying to create a pod with these CPU and memory needs. The pod never runs."""
-    context.world.things.put(quota.try_to_create_pod(context.world, demand))
+    context.world.things.put(quota.try_to_create_pod(context.world, pod_request))
 
 
 @then("the refused pod does not exist")

@@ -104,10 +104,10 @@ def gateways_use(context: Context, source: str, limit: Duration) -> None:
     service_discovery.assert_discovery_source(context.world, source, limit)
 
 
-@then("exactly one scheduler leads in each of {looks:Count} checks")
-def one_scheduler_leads(context: Context, looks: int) -> None:
+@then("exactly one scheduler leads in each of {count:Count} checks")
+def one_scheduler_leads(context: Context, count: int) -> None:
     """At every poll, exactly one scheduler reports that it is the leader, and the database names the same one."""
-    leader_election.assert_single_leader(context.world, looks)
+    leader_election.assert_single_leader(context.world, count)
 
 
 @then("another scheduler leads within {limit:Duration}")

@@ -58,7 +58,7 @@ def services_for_writes(one: DeclaredWorkload, port: int, *, fails_over: bool, p
         services = [service for service in writable.cluster_ip_services if service not in shared]
         services += _single_pod_services(writable, fails_over=False)
     else:
-        services = [*store.services_for("leading"), *_single_pod_services(writable, fails_over=fails_over)]
+        services = [*store.services_for("primary"), *_single_pod_services(writable, fails_over=fails_over)]
     targets = {port, *pooler_ports(store, poolers)}
     endpoints: list[str] = []
     for service in services:
@@ -87,7 +87,7 @@ def with_endpoints(
     mentions: Mentions,
     asked: Collection[str] = (),
 ) -> DiscoveredComponent:
-    """Return the discovered store `found` with `writes_to` set to the endpoints `write_endpoints`, those in use first.
+    """Return the discovered store `found` with `writes_to` set to `write_endpoints`, those in use first.
 
     The key is omitted if the only endpoint is the default, `usual`. `asked` are the Services that clients query to find
     the primary, such as the Sentinels'.
@@ -186,7 +186,7 @@ def _is_per_member_service(service: Json, pod: str, labels: Mapping[str, Mapping
 
     It does if it is named after its pod, or if another pod is labelled as the primary. `labels` is keyed by pod name.
     """
-    is_primary = pattern("any.leading").fullmatch
+    is_primary = pattern("any.primary").fullmatch
     primaries: list[str] = []
     for name, pod_labels in labels.items():
         if any(is_role_label(key) and is_primary(value) for key, value in pod_labels.items()):

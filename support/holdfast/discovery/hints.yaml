@@ -12,8 +12,8 @@ any:
   clients: \b(sleep\s+(inf|\d{4})|tail\s+-f\s+/dev/null)
   # Labels that a controller sets at run time, and their values.
   role_labels: (?i).*role|ismaster|rollouts-pod-template-hash|redis_setup_type
-  leading: master|primary|true
-  copying: replica|slave|standby|secondary
+  primary: master|primary|true
+  replica: replica|slave|standby|secondary
   # Names of Services, ports and HAProxy's sections that lead to replicas, and to the primary.
   for_reads: (.*-)?(r|ro|repl|read|reads|readers?|read-?only|replicas?|slaves?|standbys?)(-pooler|-(pg)?bouncer|-(ha)?proxy)?
   for_writes: primary|master|leader|writ|\brw\b

@@ -55,5 +55,5 @@ def leads_to(host: str, store: DeclaredWorkload) -> bool:
 
 def is_for_reads(service: Json) -> bool:
     """Return whether a Service leads only to replicas, judging by the role in its selector or by its name."""
-    selects_replicas = any(map(pattern("any.copying").fullmatch, (service["spec"].get("selector") or {}).values()))
+    selects_replicas = any(map(pattern("any.replica").fullmatch, (service["spec"].get("selector") or {}).values()))
     return selects_replicas or bool(pattern("any.for_reads").fullmatch(service["metadata"]["name"]))

@@ -195,7 +195,7 @@ class DeclaredWorkload:
         return None
 
     def services_for(self, role: str) -> list[Json]:
-        """Return the Services that select only the primary (`role` "leading") or only replicas ("copying")."""
+        """Return the Services that select only the primary (`role` "primary") or only replicas ("replica")."""
         matches_role = pattern(f"any.{role}").fullmatch
         services: list[Json] = []
         for service in self.services:
@@ -209,7 +209,7 @@ class DeclaredWorkload:
         label_sets += [service["spec"]["selector"] for service in self.services]
         for labels in label_sets:
             for key, value in labels.items():
-                if pattern("any.leading").fullmatch(value) and is_role_label(key):
+                if pattern("any.primary").fullmatch(value) and is_role_label(key):
                     return key, value
         return None
 
@@ -305,7 +305,7 @@ class DeclaredWorkload:
         """Return whether the container is configured as a replica of another workload, as in some Helm charts."""
         settings = self.settings(container)
         modes = [settings[name] for name in filter(pattern("any.replication_mode").fullmatch, settings)]
-        return any(map(pattern("any.copying").fullmatch, modes))
+        return any(map(pattern("any.replica").fullmatch, modes))
 
     def sources(self, container: Json) -> Sources:
         """Return a reader for a container's environment variables, mounted files and Secret references."""

@@ -7,6 +7,6 @@ from holdfast.facts.attach import attach_json
 CAVEAT_ATTACHMENT = "Caveat"
 
 
-def attach_caveat(sentence: str) -> None:
+def attach_caveat(text: str) -> None:
     """Add a note to the report about a limitation of this result, such as something that was not tested."""
-    attach_json(CAVEAT_ATTACHMENT, sentence)
+    attach_json(CAVEAT_ATTACHMENT, text)

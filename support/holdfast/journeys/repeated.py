@@ -487,19 +487,19 @@ def start_default_journey(
     Raises Unknown if its setup or its trial run fails, or if a write cannot be read back.
     """
     customer = Customer(system, actions)
-    for sentence in journey.first:
+    for phrase in journey.first:
         try:
             perform(
                 customer,
-                customer.script().add(script.parse_action_call(actions, sentence), _DEFAULT_CUSTOMER),
-                f"a customer {sentence}",
+                customer.script().add(script.parse_action_call(actions, phrase), _DEFAULT_CUSTOMER),
+                f"a customer {phrase}",
             )
         except Broken as broken:
             explanation = explanation_of(broken).prefixed("the journey fails before any fault is injected. ")
             raise Unknown(explanation) from broken
     repeated = customer.script(repeated=True)
-    for sentence in journey.again:
-        repeated.add(script.parse_action_call(actions, sentence), _DEFAULT_CUSTOMER)
+    for phrase in journey.again:
+        repeated.add(script.parse_action_call(actions, phrase), _DEFAULT_CUSTOMER)
     if min_timeout_s:
         for step in repeated.steps:
             step["timeout_s"] = max(step["timeout_s"], min_timeout_s)

@@ -439,7 +439,7 @@ def _general_words(scope: StepScope) -> WordsByType:
         "Release": rollout.releases(part_names),
         "Used": uses.USES,
         "Readable": secrecy.PLACES,
-        "Demand": quota.pod_request_phrases(),
+        "PodRequest": quota.pod_request_phrases(),
     }
     noun_words = [step_vocabulary.vocabulary_for(noun) for noun in scope.nouns]
     kind_words = [KINDS[key].words for key in scope.kinds]

@@ -324,7 +324,7 @@ class Incident:
         return False
 
     def decide(self, measurement: Measurement, limit: float) -> Verdict:
-        """Return the verdict on `measurement`, the downtime that was measured at one endpoint."""
+        """Return the verdict on the downtime that was measured at one endpoint."""
         return measurement.judge(limit, self.traffic.specification.min_successes)
 
     def extra_endpoints(self, measured: Sequence[MeasuredEndpoint], limit: float) -> Sequence[MeasuredEndpoint]:
@@ -336,7 +336,7 @@ class Incident:
         return ()
 
     def explain(self, measurement: Measurement, limit: float) -> Sequence[Complaint]:
-        """Return the likely causes to show if the measured downtime `measurement` exceeds the limit."""
+        """Return the likely causes to show if the measured downtime exceeds the limit."""
         del measurement, limit
         return self.causes
 

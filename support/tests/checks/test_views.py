@@ -209,7 +209,7 @@ DATABASE_CASES: list[tuple[Callable[[], ClusterView], str]] = [
         "the address for writes leads to a replica, too: db-2",
     ),
     (lambda: replace(DATABASE, recorded_primary="db-2"), "the leader record names db-2"),
-    (lambda: with_member(1, label="master"), "2 members are labelled leader: db-0, db-1"),
+    (lambda: with_member(1, label="master"), "2 members are labelled primary: db-0, db-1"),
     (lambda: with_member(2, in_recovery=False), "should accept writes, but these do: db-0, db-2"),
     (lambda: with_member(2, error="does not answer"), "db-2 does not answer"),
     (lambda: with_member(2, reported_primaries=["db-2"]), "db-2 reports db-2 as the primary"),

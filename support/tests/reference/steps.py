@@ -51,7 +51,7 @@ _TYPES = {
     "Times": ("calls", "How many calls one request may cause."),
     "Used": ("configuration", "What every pod must run with."),
     "Readable": ("place", "Where holdfast searches for secrets."),
-    "Demand": ("resource request", "The resources that a test pod asks for."),
+    "PodRequest": ("resource request", "The resources that a test pod asks for."),
     "Name": ("host name", "The `Host` header of the requests."),
     "Subject": ("object", "What is inspected."),
     "Subjects": ("objects", "What is inspected."),

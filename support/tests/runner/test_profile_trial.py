@@ -104,7 +104,7 @@ def test_checks_that_time_out_are_counted_and_not_called_healthy(
 
 def store(monkeypatch: pytest.MonkeyPatch, try_out: Any, *risks: str) -> None:
     found = as_findings(risks, rules.UNSAFE_SETTING, "PG-104")
-    made = mock.Mock(Store, try_out=try_out, leading=lambda: "orders-0", findings=lambda _: found)
+    made = mock.Mock(Store, try_out=try_out, primary_name=lambda: "orders-0", findings=lambda _: found)
     monkeypatch.setattr(connection_tests, "find_any_store", lambda *_: made)
 
 

@@ -345,7 +345,7 @@ def test_a_sentinel_is_queried_with_the_sentinel_port_and_password() -> None:
 
 def test_a_flapping_primary_label_breaks_the_promise() -> None:
     sights = cycle(
-        [health_checks.Leadership("", disputes, 2, []) for disputes in ([], ["2 members are labelled leader"])]
+        [health_checks.Leadership("", disputes, 2, []) for disputes in ([], ["2 members are labelled primary"])]
     )
     scenario: Any = fake(suite=fake(limits=Limits(at_rest=0.5, steady=0.2)), eventually=eventually)
     with raises_explained(Broken, headline="do not agree on a single primary"):

@@ -138,9 +138,9 @@ def test_the_primary_of_a_group_is_recognised(lab: MysqlLab) -> None:
     world = lab.scenario(**grouped)
     store: Any = world.installation.database
     traffic = store.write()
-    assert (store.leading(), codes(store), write(traffic)) == ("orders-0", [], ("ok", "orders-0"))
+    assert (store.primary_name(), codes(store), write(traffic)) == ("orders-0", [], ("ok", "orders-0"))
     lab.do("STOP GROUP_REPLICATION")
-    wait_until(lambda: store.leading() == "orders-1", "the other is elected")
+    wait_until(lambda: store.primary_name() == "orders-1", "the other is elected")
     assert (leadership_problems(store), write(traffic)[0]) == (["orders-0 is OFFLINE in its group"], "fail")
     end(world)
     assert lab.leftovers(1) == []

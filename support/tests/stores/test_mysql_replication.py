@@ -88,7 +88,7 @@ def codes(store: Any) -> list[str]:
 
 def test_health_checks_write_nothing(lab: MysqlLab) -> None:
     store, before = lab.store(), lab.do("SELECT @@gtid_binlog_pos")
-    assert (store.try_out(), leadership_problems(store), store.leading(), codes(store)) == ([], [], "orders-0", [])
+    assert (store.try_out(), leadership_problems(store), store.primary_name(), codes(store)) == ([], [], "orders-0", [])
     assert lab.do("SELECT @@gtid_binlog_pos") == before
 
 
@@ -179,7 +179,7 @@ def test_a_writable_replica_gets_no_row(lab: MysqlLab) -> None:
         traffic = store.write()
         lab.cluster.add_endpoints("orders", "orders-1", port=lab.port)
         assert "the replica orders-1 responds through the Service orders" in store.try_out()[0]
-        assert (store.leading(), codes(store)) == ("orders-0", ["mysql-writable-replica"])
+        assert (store.primary_name(), codes(store)) == ("orders-0", ["mysql-writable-replica"])
         with raises_explained(AccessDenied, observation="replicates from another server"):
             lab.store({"user": "blind"}, external={"host": HOSTS[1], "port": lab.port}).write()
         writer = store._table.writer_spec("astray", 1, HOSTS[1], lab.port).spec()
@@ -264,7 +264,7 @@ def test_a_stopped_replica_is_hidden_only_from_an_account_without_monitoring(lab
 def test_a_leftover_replication_source_does_not_make_the_primary_a_replica(lab: MysqlLab) -> None:
     lab.do(f"CHANGE MASTER 'old' TO MASTER_HOST = '{HOSTS[1]}', MASTER_PORT = {lab.port}")
     try:
-        assert (lab.store().leading(), codes(lab.store())) == ("orders-0", [])
+        assert (lab.store().primary_name(), codes(lab.store())) == ("orders-0", [])
     finally:
         lab.do("RESET SLAVE 'old' ALL")
 
@@ -304,7 +304,7 @@ def test_a_failover_is_followed_and_lost_rows_are_detected(lab: MysqlLab) -> Non
     promote(lab, 1)
     try:
         wait_until(lambda: not leadership_problems(store), "all follow")
-        assert (store.leading(), write(traffic)) == (
+        assert (store.primary_name(), write(traffic)) == (
             "orders-1",
             ("fail", f"orders-0:{lab.port} is read-only, or a replica"),
         )

@@ -162,7 +162,7 @@ def watched(servers: LocalRedis, settings: str, *tags: str) -> Any:
     servers.start_sentinels()
     world = servers.scenario()
     world.tags = frozenset(tags)
-    wait_until(lambda: world.installation.cache.leading() == "redis-0", "the Sentinels name the master")
+    wait_until(lambda: world.installation.cache.primary_name() == "redis-0", "the Sentinels name the master")
     return world
 
 

@@ -184,21 +184,21 @@ def read_quota(system: Installation) -> ResourceQuota:
 class AdmissionAttempt(Forbidden):
     """The outcome of an attempt to create a pod, and what it left behind."""
 
-    demand: str
+    pod_request: str
     created: Json | None  # the admitted pod; None when it was refused
     refusal: str
     left_behind: Sequence[str]
 
     def title(self) -> str:
         """Return how messages refer to the pod that holdfast tried to create."""
-        return f"A program that {self.demand}"
+        return f"A program that {self.pod_request}"
 
     def complaints(self, reason: RejectionReason) -> Sequence[str]:
         """Return a message unless the pod was rejected with an error that names the limit that it exceeds."""
-        rule = _POD_REQUESTS[self.demand].rule
+        rule = _POD_REQUESTS[self.pod_request].rule
         if self.created or reason is not QUOTA_EXCEEDED or not rule:
             outcome = "admitted" if self.created else "refused"
-            return [f"a program that {self.demand} was {outcome}: {self.refusal}"]
+            return [f"a program that {self.pod_request} was {outcome}: {self.refusal}"]
         named = rule.lower() in self.refusal.lower()
         return [] if named else [f'the refusal does not name the rule "{rule}": {self.refusal}']
 
@@ -252,8 +252,8 @@ def pod_request_phrases() -> dict[str, str]:
     return {name: name for name in _POD_REQUESTS}
 
 
-def try_to_create_pod(world: World, demand: str) -> AdmissionAttempt:
-    """Try to create a pod with the resources that the phrase `demand` describes.
+def try_to_create_pod(world: World, pod_request: str) -> AdmissionAttempt:
+    """Try to create a pod with the resources that the phrase `pod_request` describes.
 
     The pod is never scheduled, and is deleted after the scenario. Raise Unknown if RBAC forbids creating pods, because
     a rejection would then say nothing about the quota.
@@ -263,7 +263,7 @@ def try_to_create_pod(world: World, demand: str) -> AdmissionAttempt:
         raise Unknown("RBAC forbids creating pods here, so the ResourceQuota cannot be tested")
     name = f"newcomer-{secrets.token_hex(4)}"
     body = _unschedulable_pod(
-        name, world.suite.run, _POD_REQUESTS[demand].sizes(system), _any_image(system), system.profile.observer
+        name, world.suite.run, _POD_REQUESTS[pod_request].sizes(system), _any_image(system), system.profile.observer
     )
     world.clean_ups.add(
         f"delete the quota test pod {name}", lambda: system.cluster.delete("pods", name, system.namespace, grace=0)
@@ -278,7 +278,7 @@ def try_to_create_pod(world: World, demand: str) -> AdmissionAttempt:
             raise not_admitted("a pod that tries the quota", policy_denial) from error
         refusal = error.message
     left = system.cluster.list("pods", system.namespace, f"{_NEWCOMER}={name}")
-    return AdmissionAttempt(demand, created, refusal, [pod["metadata"]["name"] for pod in left])
+    return AdmissionAttempt(pod_request, created, refusal, [pod["metadata"]["name"] for pod in left])
 
 
 def _any_image(system: Installation) -> str:

@@ -93,8 +93,8 @@ def sign_in(world: World) -> None:
     site = system.profile.site
     journey = Customer(system, site.actions).script()
     if site.journey:
-        for sentence in (*site.journey.first, *site.journey.again):
-            journey.add(script.parse_action_call(site.actions, sentence), [("customer", "customer")])
+        for phrase in (*site.journey.first, *site.journey.again):
+            journey.add(script.parse_action_call(site.actions, phrase), [("customer", "customer")])
     if not journey.sign_in:
         raise Skipped("the `journey` of the website does not sign in")
     require_observer_not_blocked(system, [open_page(system.website, site)])

@@ -206,7 +206,7 @@ def _test_entry(
         if problems := store.try_out():
             return problems, ""
         if isinstance(store, Store):
-            facts.primaries[name] = store.leading()
+            facts.primaries[name] = store.primary_name()
         if facts.namespace and not suite.profile.shared_name(name):
             store.namespace_objects = facts.namespace
         pod_findings = (finding for finding in facts.findings.get(name, ()) if finding.rule in _POD_HEALTH_RULES)
@@ -251,8 +251,8 @@ def _test_website(system: GenericSystem) -> tuple[Sequence[str], str]:
         summary.append(f"{', '.join(secrets)} can be read")
     customer = Customer(system, site.actions)
     journey_script = customer.script()
-    for sentence in site.journey.first if site.journey else ():
-        journey_script.add(script.parse_action_call(site.actions, sentence), [("customer", customer.name)])
+    for phrase in site.journey.first if site.journey else ():
+        journey_script.add(script.parse_action_call(site.actions, phrase), [("customer", customer.name)])
     steps = list(takewhile(_is_read_only, journey_script.steps))
     if steps:
         require_observer_not_blocked(system, [open_page(system.website, site)])

@@ -83,8 +83,8 @@ def find_lasting_write(drafts: Mapping[str, Draft], journey: Object) -> str:
     actions = {name: Action.model_validate(draft.action) for name, draft in drafts.items()}
     again = journey.get("again", [])
     script = Script(actions, IdAllocator(lambda: "id"))
-    for sentence in [again] if isinstance(again, str) else again:
-        script.add(parse_action_call(actions, sentence))
+    for phrase in [again] if isinstance(again, str) else again:
+        script.add(parse_action_call(actions, phrase))
     return next(iter(lasting_writes(script)), "")
 
 

@@ -129,10 +129,10 @@ def _describe_recovery(recovery: PublishedOutage, records: Sequence[FaultOutage]
     """Describe a time that counts from the end of a fault. The whole outage comes first, if it was measured."""
     text = f"recovery {format_outage_duration(recovery)}"
     unlimited = [record.outage for record in records if record.outage.promised is None]
-    whole = [outage for outage in unlimited if not outage.after and not outage.is_pause]
-    if not whole:
+    total_outages = [outage for outage in unlimited if not outage.after and not outage.is_pause]
+    if not total_outages:
         return text
-    return f"outage {format_outage_duration(max(whole, key=_upper_bound))}; {text}"
+    return f"outage {format_outage_duration(max(total_outages, key=_upper_bound))}; {text}"
 
 
 def _upper_bound(outage: PublishedOutage) -> float:

@@ -137,18 +137,18 @@ class TrafficWatch:
 
     # After the fault.
 
-    def settle(self, since: float, within: float, is_fault_spent: Callable[[], bool]) -> None:
+    def settle(self, since: float, within: float, is_impact_over: Callable[[], bool]) -> None:
         """Wait until requests succeed steadily after the time `since`, and end the downtime measurement there.
 
         Give up without an error after about `within` seconds, or once the downtime is far over its limit.
-        `is_fault_spent` returns True once the fault can do no more harm. Later writes are still checked for data loss.
+        `is_impact_over` returns True once the fault can do no more harm. Later writes are still checked for data loss.
         """
         if self.traffic.running_probes.stopped:
             return
         deadline = self.given_up or Deadline(within)
 
         def progress() -> int:
-            streak = self.poll_recovery(since, is_fault_spent)
+            streak = self.poll_recovery(since, is_impact_over)
             if self._is_promise_long_broken():
                 self._give_up(deadline)
                 return self.traffic.specification.min_successes  # ends the wait
@@ -157,7 +157,7 @@ class TrafficWatch:
         self.await_successes(progress, min(within, deadline.left()))
         self.traffic.lower_rate()
 
-    def poll_recovery(self, since: float, is_fault_spent: Callable[[], bool]) -> int:
+    def poll_recovery(self, since: float, is_impact_over: Callable[[], bool]) -> int:
         """Check once for recovery, and return the number of consecutive successful requests after the time `since`.
 
         If there are enough, end the measured period. If failures have come back in between, successes count only after
@@ -180,22 +180,22 @@ class TrafficWatch:
             self.settled_until = inf
             return 0
 
-        successes = self._count_successes(streaks, is_fault_spent)
+        successes = self._count_successes(streaks, is_impact_over)
         has_enough = successes >= self.traffic.specification.min_successes
         self.settled_until = self._observed_until(streaks) if has_enough else inf
         return successes
 
-    def _count_successes(self, streaks: Sequence[Streak], is_fault_spent: Callable[[], bool]) -> int:
+    def _count_successes(self, streaks: Sequence[Streak], is_impact_over: Callable[[], bool]) -> int:
         """Return the lowest count of consecutive successes among the endpoints, or 0 if any has only just recovered.
 
-        Requests sent above the base rate count only once `is_fault_spent` says that the fault can do no more harm.
+        Requests sent above the base rate count only once `is_impact_over` says that the fault can do no more harm.
         Otherwise a higher rate would shorten the observation, and could miss a late or second outage.
         """
         if not _have_lasted(streaks):
             return 0
         steady = min(streak.scheduled_count for streak in streaks)
         with_extra = min(streak.confirmed for streak in streaks)
-        if steady < self.traffic.specification.min_successes <= with_extra and is_fault_spent():
+        if steady < self.traffic.specification.min_successes <= with_extra and is_impact_over():
             return with_extra
         return steady
 

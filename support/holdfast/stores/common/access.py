@@ -23,13 +23,15 @@ _MESH_REMEDY = f"If a service mesh requires mTLS there, exempt this port, or add
 PortState = Literal["dropped", "refused", "cut", "open"]
 
 
-def access_denied(name: str, seen: str, remedy: str, *, certain: bool = True) -> AccessDenied:
+def access_denied(name: str, observation: str, remedy: str, *, certain: bool = True) -> AccessDenied:
     """Build the error for a store `name` that holdfast cannot connect or log in to.
 
-    `seen` describes the symptom. Pass `certain=False` if an outage could also explain it.
+    `observation` describes the symptom. Pass `certain=False` if an outage could also explain it.
     """
     headline = f'holdfast cannot access "{name}", so it cannot be tested.'
-    return AccessDenied(Explanation(headline, observations=[seen], remedies=[remedy]), certain=certain, store=name)
+    return AccessDenied(
+        Explanation(headline, observations=[observation], remedies=[remedy]), certain=certain, store=name
+    )
 
 
 def merge_denials(denials: Sequence[AccessDenied]) -> AccessDenied:

@@ -1,6 +1,6 @@
 """`Failover`: one fault in a store with a primary, from the checks before it to the verdict on its write downtime.
 
-A `When` step calls `prepare_failover`, and then `Failover.inject` to inject its fault. `Then` steps call
+A `When` step calls `prepare_failover`, and then `Failover.inject` with its fault. `Then` steps call
 `require_promotion` and `require_writes_resume`.
 """
 
@@ -257,7 +257,7 @@ class Failover(Incident):
         return ()
 
     def explain_slow_endpoint(self, measurement: Measurement, limit: float) -> list[str]:
-        """Return a message that blames the endpoint measured in `measurement`, such as a pooler, for a slow recovery.
+        """Return a message that blames the measured endpoint, such as a pooler, for a slow recovery.
 
         It is to blame if it took over `limit` seconds while another endpoint of the same store recovered in time.
         Otherwise return [].

@@ -31,7 +31,7 @@ _SECOND_PRIMARY_POLL_S = 1.0
 class Leadership:
     """Which member is the primary at one moment, according to all members and their failover manager."""
 
-    summary: str  # a summary for messages
+    summary: str  # for messages
     disputes: Sequence[Complaint]  # why it is not certain that there is exactly one primary
     copies: int  # the number of replicas
     gaps: Sequence[Complaint]  # what keeps a replica from taking over
@@ -68,7 +68,7 @@ class Store(BaseStore):
             raise Unknown(f"{the(self.name)} has no primary: {leadership}")
         return leadership.leader
 
-    def leading(self) -> str:
+    def primary_name(self) -> str:
         """Return the name of the primary."""
         return self.leading_pod().name
 
@@ -79,7 +79,7 @@ class Store(BaseStore):
 
     def has_primary_among(self, pods: Sequence[Pod]) -> bool:
         """Return whether one of these pods is the primary. Raise Unknown if the store has none."""
-        return self.leading() in [pod.name for pod in pods]
+        return self.primary_name() in [pod.name for pod in pods]
 
     def unsettled(self, deadline: Deadline) -> Sequence[Complaint]:
         """Describe any disagreement about who is primary, and any replicas that are missing or lagging."""

@@ -123,7 +123,7 @@ def _failover_manager(database: DeclaredWorkload, server: Json, *, orchestrated:
         return ""
     if owner_kind and not database.others:  # assuming a fixed primary would disable the guard against lost writes
         return "an operator"
-    for service in database.services_for("leading"):
+    for service in database.services_for("primary"):
         if not service["spec"]["selector"].items() <= database.labels.items():
             return "an operator"
     return "an operator" if follows_a_label(database) else ""

@@ -139,11 +139,11 @@ def _draft_generic(workload: DeclaredWorkload, server: Json, *, fixed_primary: b
     manager = ""
     if workload.size > 1:
         manager = hints.manager_in(text)
-        primary_can_move = not fixed_primary and (workload.services_for("leading") or follows_a_label(workload))
+        primary_can_move = not fixed_primary and (workload.services_for("primary") or follows_a_label(workload))
         if primary_can_move and not manager:
             manager = "an operator"
     first_workload_services = replace(workload, others=()).services_to_port(port)
-    write_services = workload.services_for("leading") or first_workload_services
+    write_services = workload.services_for("primary") or first_workload_services
     other_services = [service for service in workload.services_to_port(port) if service not in first_workload_services]
     entry = entry_of(workload, server, write_services) | draft_replica_service(workload, other_services, port)
     primary_services = services_for_writes(workload, port, fails_over=bool(manager))
@@ -157,7 +157,7 @@ def _draft_generic(workload: DeclaredWorkload, server: Json, *, fixed_primary: b
         ]
         if not _seems_synchronous(manager, text):
             risks.append(as_guess(rules.ASYNCHRONOUS_FINDING))
-        if not workload.services_for("leading") and not primary_services:
+        if not workload.services_for("primary") and not primary_services:
             risks.append(rules.writes_reach_replicas(entry))
         undetected = [f"how long a failover by {manager} takes", "whether a replica is synchronous"]
         entry = entry | {"failover_by": manager}
@@ -333,7 +333,7 @@ def draft_replica_service(
 
     The Service must expose `port`, because a profile cannot give it a different one.
     """
-    for service in (*workload.services_for("copying"), *fallbacks):
+    for service in (*workload.services_for("replica"), *fallbacks):
         if any(service_port["port"] == port for service_port in service["spec"].get("ports", [])):
             return {"followers": service["metadata"]["name"]}
     return {}

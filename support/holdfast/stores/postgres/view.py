@@ -125,7 +125,7 @@ def find_primary_disagreements(view: ClusterView) -> list[str]:
         problems.append(f"the leader record names {view.recorded_primary or 'nobody'}, but writes go to {primary.name}")
     labelled = [member.name for member in view.members if member.label and member.label == view.primary_label]
     if len(labelled) > 1:
-        problems.append(f"{len(labelled)} members are labelled leader: {', '.join(labelled)}")
+        problems.append(f"{len(labelled)} members are labelled primary: {', '.join(labelled)}")
     elif labelled != [primary.name] and any(member.label for member in view.members):  # not every manager labels
         problems.append(
             f"{', '.join(labelled) or 'no member'} has the primary's label, but writes go to {primary.name}"

@@ -165,7 +165,7 @@ def _build_result(
     """
     configuration = RedisStartupConfig(workload, server)
     port = port_of(server, _PORT)
-    master_services = workload.services_for("leading") or replace(workload, others=()).services_to_port(port)
+    master_services = workload.services_for("primary") or replace(workload, others=()).services_to_port(port)
     services = sorted(workload.services_to_port(port), key=lambda service: service not in master_services)
     entry = {**workload.entry(server, _PORT), **workload.service_entry(port, services), **configuration.login()}
 
@@ -205,7 +205,7 @@ def _discover_without_sentinels(workload: DeclaredWorkload, server: Json) -> Dis
         return _build_result(workload, server, "a single Redis, without failover", {}, [no_failover])
 
     # If a Service selects a label that the pod template lacks, an operator must be moving that label between pods.
-    selectors = [service["spec"]["selector"] for service in workload.services_for("leading")]
+    selectors = [service["spec"]["selector"] for service in workload.services_for("primary")]
     selects_moving_label = any(not selector.items() <= workload.labels.items() for selector in selectors)
     if selects_moving_label or follows_a_label(workload):
         is_dragonfly = "dragonfly" in f"{workload.owner} {server.get('image')}".lower()

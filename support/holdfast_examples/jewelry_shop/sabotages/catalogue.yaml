@@ -571,7 +571,7 @@
   kind: fresh
   change: "StatefulSet jewelry-shop-db, env PATRONI_KUBERNETES_FOLLOWER_LABEL_VALUE=master: replicas get the primary's label"
   must_fail: [PG-101]
-  named_cause: "3 members are labelled leader"
+  named_cause: "3 members are labelled primary"
   origin: "defect known in several operators"
   profile: support/holdfast_examples/jewelry_shop/profiles/shop-database.yaml
 - id: PG-S-03

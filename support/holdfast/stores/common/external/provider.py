@@ -379,7 +379,7 @@ class ProviderFailover(Incident):
         return [f"the address points to a replica, which accepts no writes ({host}: {server})"]
 
     def explain(self, measurement: Measurement, limit: float) -> Sequence[str]:
-        """Return the likely causes if the measured downtime, `measurement`, may exceed `limit` seconds."""
+        """Return the likely causes if the measured downtime may exceed `limit` seconds."""
         if measurement.bounds.upper <= limit:
             return []
         return self.address_problems() or [

@@ -220,7 +220,7 @@ class OutsideStore(Store, ReadsPlaces, RemovesTestData):
             return [f"{self.address} alternates between several primaries: {', '.join(primaries)}"]
         return []
 
-    def leading(self) -> str:
+    def primary_name(self) -> str:
         """Return the id of the server that now responds at the store's address."""
         return self.identity().server
 

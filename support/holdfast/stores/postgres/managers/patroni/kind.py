@@ -46,7 +46,7 @@ def _draft_entry(
     detected = {"scope": "" if scope == workload.name else scope, "port": port, **role}
     # With Endpoints as its DCS, Patroni maintains the Service named after its scope, which then has no selector.
     scope_service = workload.around.index("services").by_name.get(scope)
-    write_services = list(workload.services_for("leading"))
+    write_services = list(workload.services_for("primary"))
     if scope_service and not scope_service["spec"].get("selector"):
         write_services.insert(0, scope_service)
     entry = discovery.entry_of(workload, server, write_services or workload.cluster_ip_services)
