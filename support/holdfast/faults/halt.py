@@ -81,9 +81,9 @@ def _apply_remedy(cluster: Cluster, node_faults: NodeFaults | None, remedy: Reme
         return True, remedy.why
     if isinstance(remedy, ByPlatform):
         if node_faults is None or remedy.end not in _NODE_REVERT_METHODS:
-            return False, f"this cluster's provider cannot run {remedy.end} for the node {remedy.node_name}"
-        getattr(node_faults, remedy.end)(remedy.node_name)
-        return True, f"{remedy.end} {remedy.node_name}"
+            return False, f"this cluster's provider cannot run {remedy.end} for the node {remedy.machine}"
+        getattr(node_faults, remedy.end)(remedy.machine)
+        return True, f"{remedy.end} {remedy.machine}"
     if isinstance(remedy, ByPatch):
         return _restore_object(cluster, remedy)
     if isinstance(remedy, ByRemoval):

@@ -47,11 +47,11 @@ class ByPlatform:
     """A revert step that the cluster provider carries out. It has set a timer for that before the fault."""
 
     end: str  # a method of the platform's node faults: power_on, reconnect, unfreeze
-    node_name: str
+    machine: str
 
     def data(self) -> Json:
         """Return this revert step as it is stored in the fault's record."""
-        return {"by": "platform", "end": self.end, "machine": self.node_name}
+        return {"by": "platform", "end": self.end, "machine": self.machine}
 
 
 @dataclass(frozen=True, slots=True)

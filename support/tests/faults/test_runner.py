@@ -306,7 +306,7 @@ def test_a_cluster_power_off_records_how_to_restore_every_node() -> None:
     runs = runner(cluster)
     injection = runs.inject(ClusterPowerOff(nodes, 120))  # type: ignore[arg-type]
     (intent,) = read_all(cluster.as_cluster())
-    assert [remedy.node_name for remedy in intent.remedies] == ["one", "three", "two"]  # type: ignore[union-attr]
+    assert [remedy.machine for remedy in intent.remedies] == ["one", "three", "two"]  # type: ignore[union-attr]
     assert injection.proof == "3 nodes without power"
     assert "ready" in runs.end(injection)
     assert nodes.calls == ["power_off_all 120", "power_on_all"]
