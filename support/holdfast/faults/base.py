@@ -47,7 +47,7 @@ class Fault(Protocol):
     A stop condition may call `revert` from another thread, even during `inject`. These attributes are optional:
 
     - `spec`: its `FaultSpec`. Without one, the guards assume that it deletes the pods that it hits. `BaseFault`
-      requires it, and derives `kind` and `rights` from it.
+      requires it, and derives `kind` and `required_permissions` from it.
     - `pod` or `pods` (names), `place` or `places` (containers), `node_name` (a node): what it hits, for the guards.
       A pod outside the fault's namespace is named <namespace>/<name>.
     - `aimed_at`: the names of the pods or workloads that it acts on, if it has none of those attributes.

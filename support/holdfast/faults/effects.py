@@ -1,6 +1,6 @@
 """What a fault can do to the pods that it hits. Each fault names one of these constants in its `FaultSpec`.
 
-The guards know a fault only by its effects. If two constants could fit, choose the more harmful.
+The guards know a fault only by its effects. If two constants could fit, choose the one with more of them.
 """
 
 from __future__ import annotations
@@ -10,7 +10,7 @@ from dataclasses import dataclass, replace
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Effects:
-    """The facts about a fault that the guards ask for. Without any of them, it may still restart a container."""
+    """The facts about a fault that the guards ask for. With the defaults, a fault may restart a container."""
 
     harms_pod: bool = True
     spares_other_containers: bool = False
@@ -42,8 +42,8 @@ CRASHES_CONTAINER = Effects(stops_server=True, spares_other_containers=True)
 EXHAUSTS_MEMORY = Effects(stops_server=True, may_trigger_autoscaler=True)
 
 # The pod is replaced.
-KILLS_POD = Effects(stops_server=True, replaces_pod=True, deletes_pod=True)
-DELETES_POD = replace(KILLS_POD, sends_sigterm=True)
+KILLS_POD = Effects(stops_server=True, replaces_pod=True, deletes_pod=True)  # the server gets no SIGTERM
+DELETES_POD = replace(KILLS_POD, sends_sigterm=True)  # any deletion of a pod whose server still runs
 EVICTS_POD = replace(DELETES_POD, keeps_quorum=True)  # also a rollout or a scale-down
 RESIZES_WORKLOAD = Effects(replaces_pod=True)
 

@@ -1,4 +1,4 @@
-"""`FaultSpec`: the one record from which the guards, `holdfast profile check` and `holdfast rights` know a fault."""
+"""`FaultSpec`: all that the guards, `holdfast profile check` and `holdfast rights` know of a fault."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ class FaultSpec:
     kind: str  # stored in the fault's record, such as "pod-deleted"
     mechanism: str  # printed by `holdfast profile check`, such as "API (graceful delete)"
     effects: Effects
-    permissions: tuple[Permission, ...]  # those in the namespace that it hits; leave their `namespace` out
+    permissions: tuple[Permission, ...]  # needed in the target's namespace; leave their `namespace` out
     opt_in: OptIn | None = None
     # Sends the fault's API requests as dry runs, so that `holdfast profile check` learns what admission control denies.
     dry_run: Callable[[DryRunner, DryRunTarget], None] | None = None
@@ -53,7 +53,7 @@ class BaseFault(ABC):
     @property
     @abstractmethod
     def spec(self) -> FaultSpec:
-        """The fault's record. Set it as a class attribute: `spec = FaultSpec(...)`."""
+        """The fault's declaration. Set it as a class attribute: `spec = FaultSpec(...)`."""
 
     @property
     def kind(self) -> str:

@@ -25,17 +25,17 @@ if TYPE_CHECKING:  # slow to import
 registry = the_step_registry
 
 
-class _OwnStepsFirst(StepRegistry):  # type: ignore[misc]
+class _TeamStepsFirst(StepRegistry):  # type: ignore[misc]
     """A registry in which any step of a team, a plugin or a profile's action wins over a shipped step.
 
-    Only the shipped features use the shipped step even then.
+    Shipped features always use the shipped steps.
     """
 
     translator: Translator | None = None  # set by `vocabulary` when it has loaded the shipped steps
 
     _cached_definitions: dict[str, list[Any]] | None = None  # the definitions for which `_match_cache` holds
     _match_cache: dict[tuple[str, str], Any]
-    _own_by_type: dict[str, list[Any]]
+    _team_by_type: dict[str, list[Any]]
 
     def add_step_definition(self, keyword: str, step_text: str, func: Callable[..., None]) -> None:
         """Register a step. Raise AmbiguousStep for a conflict, unless it is between a shipped step and a team's."""
@@ -60,7 +60,7 @@ class _OwnStepsFirst(StepRegistry):  # type: ignore[misc]
 
         A shipped pattern is not compiled until a step needs it, because a run uses few of them. Our tests compile all.
         """
-        return not _is_own(step_matcher) or bool(super().is_good_step_definition(step_matcher))
+        return not _is_from_team(step_matcher) or bool(super().is_good_step_definition(step_matcher))
 
     def find_step_definition(self, step: Any) -> Any:
         """Return the definition that runs this step, or None if the step is undefined or ambiguous."""
@@ -72,27 +72,27 @@ class _OwnStepsFirst(StepRegistry):  # type: ignore[misc]
         first = self.find_first_definition(step)
         exact = [Reading(first, step.name)] if first else []
         if first and _is_in_shipped_folder("features", getattr(step, "filename", "")):
-            if _is_own(first):
+            if _is_from_team(first):
                 return _matching(shipped_definitions()[step.step_type], step.name)[:1] or exact
-        elif own := self._find_own(step):
+        elif own := self._find_team_step(step):
             return [own]
         if self.translator is None or (exact and exact[0].is_supported()):
             return exact
         return self.translator.readings(step.step_type, step.name) or exact
 
-    def _find_own(self, step: Any) -> Reading | None:
-        """Return the team's step or action that matches. A definition with the step's very words comes first."""
+    def _find_team_step(self, step: Any) -> Reading | None:
+        """Return the team's step or action that matches. A literal pattern wins over one with parameters."""
         for spelling in dict.fromkeys([step.name, *spelling_variants(step.name)]):
-            if readings := _matching(self.own_definitions(step.step_type), spelling):
+            if readings := _matching(self.team_definitions(step.step_type), spelling):
                 return next((reading for reading in readings if reading.definition.pattern == spelling), readings[0])
         return None
 
-    def own_definitions(self, step_type: str) -> list[Any]:
+    def team_definitions(self, step_type: str) -> list[Any]:
         """Return the definitions of teams, plugins and journey actions that a step of this type can match."""
         self._drop_stale_caches()
-        if step_type not in self._own_by_type:
-            self._own_by_type[step_type] = list(filter(_is_own, [*self.steps[step_type], *self.steps["step"]]))
-        return self._own_by_type[step_type]
+        if step_type not in self._team_by_type:
+            self._team_by_type[step_type] = list(filter(_is_from_team, [*self.steps[step_type], *self.steps["step"]]))
+        return self._team_by_type[step_type]
 
     def find_first_definition(self, step: Any) -> Any:
         """Return the first definition that matches a step as it stands, or None.
@@ -109,7 +109,7 @@ class _OwnStepsFirst(StepRegistry):  # type: ignore[misc]
         if self._cached_definitions != self.steps:
             self._cached_definitions = {kind: [*definitions] for kind, definitions in self.steps.items()}
             self._match_cache = {}
-            self._own_by_type = {}
+            self._team_by_type = {}
 
     def clear(self) -> None:
         """Forget all definitions, and their synonyms."""
@@ -129,7 +129,7 @@ class _OwnStepsFirst(StepRegistry):  # type: ignore[misc]
 
 def readings_of(step: Any, step_registry: StepRegistry = registry) -> list[Reading]:
     """Return the meanings of a step: none if it is undefined, and several if it is ambiguous."""
-    if isinstance(step_registry, _OwnStepsFirst):
+    if isinstance(step_registry, _TeamStepsFirst):
         return step_registry.find_readings(step)
     definition = step_registry.find_step_definition(step)
     return [Reading(definition, step.name)] if definition else []
@@ -143,15 +143,15 @@ def meaning_of(step: Any) -> str:
 
 def is_defined_as_written(step: Any, step_registry: StepRegistry = registry) -> bool:
     """Return whether a step matches a definition without any synonym."""
-    if isinstance(step_registry, _OwnStepsFirst):
+    if isinstance(step_registry, _TeamStepsFirst):
         return step_registry.find_first_definition(step) is not None
     return step_registry.find_step_definition(step) is not None
 
 
 def shipped_definitions() -> dict[str, list[Any]]:
-    """Return holdfast's own step definitions by step type, without those that perform a profile's actions."""
+    """Return the shipped step definitions by step type, without those that perform a profile's actions."""
     return {
-        step_type: [definition for definition in definitions if not _is_own(definition)]
+        step_type: [definition for definition in definitions if not _is_from_team(definition)]
         for step_type, definitions in registry.steps.items()
     }
 
@@ -161,7 +161,7 @@ def _matching(definitions: Iterable[Any], text: str) -> list[Reading]:
     return [Reading(definition, text) for definition in definitions if definition.match(text)]
 
 
-def _is_own(definition: Any) -> bool:
+def _is_from_team(definition: Any) -> bool:
     """Return whether a team or a plugin chose a definition's words, in a step file or as a profile's action."""
     return is_journey(definition) or not _is_shipped(definition)
 
@@ -176,12 +176,12 @@ def _run_with_holdfast_values(run: Callable[[Any], None], step: Any, context: An
             around_step(step, partial(run, context))
 
 
-def prefer_own_steps() -> None:
+def prefer_team_steps() -> None:
     """Make a team's steps override the shipped ones.
 
     behave's registry is changed in place, because its decorators and its runner are bound to that object.
     """
-    registry.__class__ = _OwnStepsFirst
+    registry.__class__ = _TeamStepsFirst
 
 
 def _is_shipped(definition: Any) -> bool:

@@ -33,7 +33,7 @@ from holdfast.checks.victims import generic_victims
 from holdfast.checks.web import visitors
 from holdfast.checks.workloads import rollout
 from holdfast.journeys import step_text
-from holdfast.language.own_steps import prefer_own_steps, registry, shipped_definitions
+from holdfast.language.own_steps import prefer_team_steps, registry, shipped_definitions
 from holdfast.language.step_matchers import parse_matcher, team_types_kept
 from holdfast.language.wording.translator import Translator
 from holdfast.profiles import GENERAL_FOLDERS, Profile, known_profiles, load_profile, profile_names
@@ -182,7 +182,7 @@ def load(features: Iterable[str | Path] | None = None) -> None:
 def _load(scope: StepScope) -> None:
     """Register a scope's parameter types with behave, and execute its step files."""
     register(scope)
-    prefer_own_steps()
+    prefer_team_steps()
     _STATE.systems_by_file = _step_files(scope)
     # behave gives these names to every step file without an import.
     step_globals: dict[str, object] = {"use_step_matcher": behave.use_step_matcher}

@@ -14,14 +14,15 @@ from holdfast.base.yaml_files import read_shipped
 
 @cache
 def reworded_steps() -> dict[str, dict[str, str]]:
-    """Return today's text of each former Then step that has a quantity, by promise id."""
+    """Return {promise id: {former text: today's text}} for the Then steps that have a quantity."""
     return dict(read_shipped(Path(__file__).with_suffix(".yaml")))
 
 
 def convert_limit(promise: str, limit: dict[str, Any]) -> dict[str, Any]:
-    """Return one entry of `limits`, with each quotation of a former step replaced by one of today's step.
+    """Return one entry of `limits`, converted to today's wording.
 
-    A quotation that cannot be converted stays, so that validating the profile names it.
+    Each key quotes some words of a step, such as "30 seconds", and its value replaces them. If today's step lacks those
+    words, the key becomes that whole step. A key that cannot be converted stays, so that validation names it.
     """
     if isinstance(limit.get("words"), dict):
         return limit | {"words": convert_limit(promise, limit["words"])}
@@ -32,7 +33,7 @@ def convert_limit(promise: str, limit: dict[str, Any]) -> dict[str, Any]:
 
 
 def _convert_quotation(promise: str, quoted: str, replacement: Any) -> Iterator[tuple[str, Any]]:
-    """Yield the quotations and replacements that change today's steps as this one changed the former steps."""
+    """Yield the (key, value) pairs that make the same change in today's steps."""
     if quoted == "reason" or not quoted.strip() or not isinstance(replacement, str | int | float):
         return
     pattern = _whole_words(_space_percent_signs(quoted))

@@ -19,7 +19,7 @@ _OUTLINE_PLACEHOLDER = re.compile("<[^<>]+>")
 
 
 def successors(text: str, store: str = "") -> Iterator[list[str]]:
-    """Yield each list of steps that may replace a former step. `store` is what a step that names none is about."""
+    """Yield each list of steps that may replace a former step. `store` is used if the step names no store."""
     for values, new_steps in _matches("steps", text):
         current: dict[str, str | None] = {name: _current_value(name, value) for name, value in values.items()}
         if store:
@@ -53,13 +53,13 @@ def nearest_steps(text: str) -> tuple[str, list[str]] | None:
     return None
 
 
-def current_mistake(cell: str) -> str:
+def reword_mistake_cell(cell: str) -> str:
     """Return today's wording of a cell in a step's table of mistakes."""
     return str(_table()["mistakes"].get(cell, cell))
 
 
 def store_looked_up_in(earlier_steps: Sequence[str]) -> str:
-    """Return the store that the last of these steps to look one up names, or "" if none does."""
+    """Return the store named by the latest "... is looked up" step, or "" if there is none."""
     lookups = filter(None, map(_LOOKS_UP_STORE.fullmatch, reversed(earlier_steps)))
     return next((lookup[1] for lookup in lookups), "")
 

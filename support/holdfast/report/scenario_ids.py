@@ -54,7 +54,7 @@ def id_of(scenario: Any) -> str:
 
 
 def stable_names_of(scenario: Any) -> StableNames:
-    """Return a scenario's stable names. The feature's name includes the target that the run has appended to it."""
+    """Return a scenario's stable names. The feature's name keeps the suffix that a run adds, such as " (orders)"."""
     names = names_by_id().get(id_of(scenario))
     if names is None:
         return titles_of(scenario)

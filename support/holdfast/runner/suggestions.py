@@ -213,7 +213,7 @@ class Suggester:
             for profile in self._translator.profiles:
                 promised.update(folder for folder in profile.promises if folder in SYSTEMS)
             for step_type in _STEP_TYPES:
-                for definition in self._registry.own_definitions(step_type):
+                for definition in self._registry.team_definitions(step_type):
                     if not is_journey(definition):
                         examples[step_type][with_sample_values(definition.pattern)] = None
         for _, feature in features_of(self._folder):

@@ -15,7 +15,7 @@ from behave.step_registry import AmbiguousStep, StepRegistry, registry
 from holdfast.base.paths import shipped_dir
 from holdfast.commands.profile_check.fault_plan.listing import scope_of
 from holdfast.language import vocabulary
-from holdfast.language.own_steps import _OwnStepsFirst
+from holdfast.language.own_steps import _TeamStepsFirst
 from support.tests.runner.test_hits import PROFILE
 
 SHIPPED = str(shipped_dir() / "features/database/failover.feature")
@@ -94,7 +94,7 @@ def test_a_run_knows_the_records_of_faults_and_the_teams_steps(tmp_path: Path) -
 
 
 def test_a_step_lookup_is_cached_while_the_definitions_stay_the_same(monkeypatch: pytest.MonkeyPatch) -> None:
-    known, searched, search = _OwnStepsFirst(), [], StepRegistry.find_step_definition
+    known, searched, search = _TeamStepsFirst(), [], StepRegistry.find_step_definition
     monkeypatch.setattr(StepRegistry, "find_step_definition", lambda *both: searched.append(both) or search(*both))
     step = SimpleNamespace(step_type="when", name="it rains")
     assert ([known.find_step_definition(step) for _ in range(2)], len(searched)) == ([None, None], 1)

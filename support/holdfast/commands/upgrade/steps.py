@@ -33,13 +33,20 @@ class StepRewriter:
         self._conjunction = conjunction
 
     def rewrite(self, step: Any, store: str) -> Iterator[tuple[int, str, bool]]:
-        """Update a step, and yield remarks. `store` is the one that an earlier step has looked up, if any."""
+        """Update a step, and yield remarks as (line, text, whether the user must change it by hand).
+
+        `store` is the one that an earlier step has looked up, if any.
+        """
         self._rewrite_mistakes(step.table)
         texts = [_fill(step.name, cells) for cells in self._cells()]
         is_current = all(is_defined_as_written(_with_text(step, text)) for text in texts)
         if any(team_may_define(text, step.filename, step.step_type) for text in texts):
             if is_current:
-                yield step.line, "one of your own steps may match this line, and then replaces holdfast's.", False
+                yield (
+                    step.line,
+                    "one of your steps may match this line, and would then run in place of holdfast's.",
+                    False,
+                )
             elif any(self._successors(step.name, store)):
                 yield step.line, "not rewritten, because one of your own steps may match this line.", False
         elif not (is_current or self._replace(step, store)) and (reason := self._why_not_replaced(step, store)):
@@ -113,7 +120,7 @@ class StepRewriter:
             is_former = former.is_former_sentence(text)
             for texts in self._successors(text, store or "<store>"):
                 if is_former or all(_is_defined(step, new_text) for new_text in texts):
-                    return f"It has been reworded. Adapt this:{_as_list(texts)}"
+                    return f"It has been reworded. Write something like:{_as_list(texts)}"
         return ""
 
     def _write_step(self, step: Any, texts: Sequence[str]) -> None:
@@ -124,7 +131,7 @@ class StepRewriter:
 
     def _rewrite_mistakes(self, table: Any) -> None:
         for row in table if table is not None and "mistake" in table.headings else ():
-            self._write_row(row, {"mistake": former.current_mistake(row["mistake"])})
+            self._write_row(row, {"mistake": former.reword_mistake_cell(row["mistake"])})
 
     def _write_row(self, row: Any, cells: Cells) -> None:
         written = _CELL_SEPARATOR.split(self._lines[row.line - 1])
@@ -149,7 +156,7 @@ def _cells_that_fit(step: Any, texts: Sequence[str], cells: Cells) -> Cells | No
 
 
 def _has_successor(outline_step: str, cells: Cells) -> bool:
-    """Return False if a row has a value without a successor, even one that today's steps would accept."""
+    """Return whether the table has a new wording for this row's step, with all its values."""
     text = _fill(outline_step, cells)
     return any(any(former.successors(spelling, "any store")) for spelling in (text, *spelling_variants(text)))
 

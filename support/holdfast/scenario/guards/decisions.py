@@ -37,14 +37,16 @@ def may_restart(
     return False
 
 
-def application_stops(effects: Effects, entry: WorkloadSection, *, restarts_container: bool) -> tuple[Stops, ...]:
+def blocking_categories_for_application(
+    effects: Effects, entry: WorkloadSection, *, restarts_container: bool
+) -> tuple[Stops, ...]:
     """Return the categories of finding that forbid a fault on an application's pod."""
     if effects.replaces_pod or (effects.may_trigger_autoscaler and entry.autoscaler):
         return (Stops.REPLACEMENT, Stops.RESTART)
     return (Stops.RESTART,) if restarts_container else ()
 
 
-def store_stops(
+def blocking_categories_for_store(
     effects: Effects,
     entry: StoreSection,
     *,

@@ -20,7 +20,7 @@ from holdfast.observer import presence
 from holdfast.observer.observer import ObserverError, RespError
 from holdfast.profiles import Profile
 from holdfast.profiles.stores import StoreSection
-from holdfast.scenario.guards.decisions import store_stops
+from holdfast.scenario.guards.decisions import blocking_categories_for_store
 from holdfast.scenario.guards.outage_recovery import require_manager_recovery, require_recovery
 from holdfast.scenario.guards.pod_data.guard import erased_from_application, restart_erases_store, restarts_container
 from holdfast.scenario.guards.replacements import require_admitted_replacements
@@ -266,7 +266,7 @@ def _relevant_stops(
         empties_all_memory = bool(entry.failover) and isinstance(fault, PodsCrashed)
         return empties_all_memory or any(restart_erases_store(fault, store, pod) for pod in pods)
 
-    return store_stops(
+    return blocking_categories_for_store(
         effects_of(fault),
         entry,
         hits_all_members=hits_all,

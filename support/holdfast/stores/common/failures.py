@@ -265,11 +265,11 @@ def _declare_store_fault(noun: str, fault_means: Means, whom: Whom, seconds: flo
 def lose_primary(world: World, noun: str, loss: PodLoss) -> Failover:
     """Crash, kill or restart the primary under traffic."""
     incident = prepare_failover(world, noun)
-    return _inject_primary_loss(incident, loss)
+    return _inject_primary_loss(incident, incident.store.lost(incident.primary, loss), loss)
 
 
-def _inject_primary_loss(incident: Failover, loss: PodLoss) -> Failover:
-    """Take down the primary. Raise Skipped if clients would have no way to reach its replacement pod."""
+def _inject_primary_loss(incident: Failover, fault: Fault, loss: PodLoss) -> Failover:
+    """Inject a fault that ends the primary as `loss` does. Raise Skipped if clients could not reach its replacement."""
     store = incident.store
     incident.expects_one_successor = True
     if loss != PodLoss.CRASH and not (store.entry.failover or store.entry.client_service):
@@ -277,7 +277,7 @@ def _inject_primary_loss(incident: Failover, loss: PodLoss) -> Failover:
             f"the profile names no Service for the {incident.noun}, so a replacement pod would be unreachable"
         )
     budget = recovery_budget.NOT_DERIVED if loss == PodLoss.SHUTDOWN else incident.budget("restart")
-    return incident.inject(store.lost(incident.primary, loss), budget)
+    return incident.inject(fault, budget)
 
 
 def crash(world: World, noun: str) -> None:
@@ -331,7 +331,7 @@ def lose_member(world: World, noun: str, loss: PodLoss) -> Incident:
     store = find_any_store(world.installation, noun)
     pod = store.member_to_lose()
     if isinstance(incident, Failover) and pod.name == incident.primary.name:
-        return _inject_primary_loss(incident, loss)
+        return _inject_primary_loss(incident, incident.store.lost(incident.primary, loss), loss)
     return incident.inject(store.lost(pod, loss), hit=[pod])
 
 

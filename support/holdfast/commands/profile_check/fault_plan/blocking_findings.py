@@ -11,7 +11,11 @@ from collections.abc import Collection, Mapping, Sequence
 from holdfast.faults import means
 from holdfast.findings.finding import Finding, Stops, stopped_by
 from holdfast.profiles.stores import StoreSection
-from holdfast.scenario.guards.decisions import application_stops, may_restart, store_stops
+from holdfast.scenario.guards.decisions import (
+    blocking_categories_for_application,
+    blocking_categories_for_store,
+    may_restart,
+)
 from holdfast.scenario.injection.hits import Hit, Whom
 from holdfast.scenario.world import World
 from holdfast.stores.common.external.provider import PROVIDER
@@ -63,7 +67,9 @@ def _blocking_application_findings(world: World, findings: Mapping[str, Sequence
     name = names[0]
     if hit.whom is Whom.NODE and not any(name in site.workloads for site in profile.web.values()):
         return set()  # the node need not carry one of its pods
-    stops = application_stops(effects, profile.entry(name), restarts_container=_restarts_container(world, hit, name))
+    stops = blocking_categories_for_application(
+        effects, profile.entry(name), restarts_container=_restarts_container(world, hit, name)
+    )
     return {finding.rule.code for finding in findings[name] if finding.rule.stops in stops}
 
 
@@ -81,7 +87,7 @@ def _checked_store_stops(world: World, hit: Hit, entry: StoreSection) -> set[Sto
     every_member_writes = entry.has_no_leader or entry.min_pods == 1
     if hit.whom in (*_PRIMARY_TARGETS, Whom.ALL, Whom.IN_TURN) or (hit.whom is Whom.ONE and every_member_writes):
         stops.update(
-            store_stops(
+            blocking_categories_for_store(
                 effects,
                 entry,
                 hits_all_members=hit.whom is Whom.ALL,

@@ -15,7 +15,7 @@ from holdfast.faults.sizes import ReplicasSet
 from holdfast.findings.finding import Finding
 from holdfast.kube import Json, NotFound
 from holdfast.kube.workloads import mounts_only_ephemeral
-from holdfast.scenario.guards.decisions import application_stops, may_restart
+from holdfast.scenario.guards.decisions import blocking_categories_for_application, may_restart
 from holdfast.scenario.guards.pod_data.evidence import POD_VOLUMES, Application, PodDataAssessor, Storage, storage_of
 from holdfast.scenario.platform.workloads import Workload, WorkloadReader, read_pod
 from holdfast.scenario.world import World
@@ -71,7 +71,9 @@ def erased_from_application(
     hit = [pod for pod in bodies if pod["metadata"]["name"] in pods or pod["spec"].get("nodeName") in nodes]
     if not hit:
         return []
-    stops = application_stops(effects, entry, restarts_container=any(restarts_container(fault, pod) for pod in hit))
+    stops = blocking_categories_for_application(
+        effects, entry, restarts_container=any(restarts_container(fault, pod) for pod in hit)
+    )
     return [finding for finding in data_at_risk(world, name) if finding.rule.stops in stops] if stops else []
 
 
@@ -106,7 +108,9 @@ def _resizes_or_releases(world: World, fault: Fault, name: str) -> bool:
         is_beside = fault.namespace == world.suite.profile.namespace_of(name)
         return is_beside and any(workload in entry.names for workload in fault.aimed_at)
     effects = effects_of(fault)
-    if not effects.harms_pod and application_stops(effects, entry, restarts_container=False):  # load on a website
+    if not effects.harms_pod and blocking_categories_for_application(
+        effects, entry, restarts_container=False
+    ):  # load on a website
         return any(name in site.workloads for site in world.installation.profile.web.values())
     return False
 
