@@ -298,7 +298,7 @@ from pathlib import Path
 from holdfast.clusters import choice
 def before_all(context):
     with open(os.environ["DIARY"], "a") as diary:
-        diary.write(choice.settle(print).context + "\\n")
+        diary.write(choice.choose_and_export(print).context + "\\n")
     Path(os.environ["NOW"]).write_text("current-context: holdfast")
 """
 

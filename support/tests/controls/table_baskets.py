@@ -67,7 +67,7 @@ _AT_REST: dict[str, Any] = {"installation.cache.view": CACHE}
 
 CONTROLS: dict[str, Control] = {
     "copied writes": Control(
-        "stores/common/ledger.read_everywhere",
+        "common/ledger.read_everywhere",
         lambda: ReadBack([LEDGER] * 3),
         lambda: ReadBack([replace(LEDGER, lost=["x"])] * 3),
     ),

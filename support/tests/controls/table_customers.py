@@ -43,8 +43,8 @@ def looks(away: float = 0.0) -> Any:
 
 _ALL, _ONE_LACKS = ReadBack([LEDGER, LEDGER, LEDGER]), ReadBack([LEDGER, LEDGER, LOST])
 _READ: dict[str, Any] = {
-    "stores/common/ledger.read_everywhere": _ALL,
-    "stores/common/ledger.compare_with_listed_rows": ReadBack([LEDGER]),
+    "common/ledger.read_everywhere": _ALL,
+    "common/ledger.compare_with_listed_rows": ReadBack([LEDGER]),
     "installation.find_corruption": (),
     "customers._list_sales_from_api": [],
 }
@@ -83,7 +83,7 @@ CONTROLS: dict[str, Control] = {
     "interruption": interrupted(),
     "interruption of the cache": interrupted(),
     "interruption of the database": interrupted(),
-    "writes in every database": sales("stores/common/ledger.read_everywhere", _ALL, _ONE_LACKS),
+    "writes in every database": sales("common/ledger.read_everywhere", _ALL, _ONE_LACKS),
     "customers turned away": thing(SERVED, replace(SERVED, failed=1, errors=["1 x no answer"])),
     "help of another instance": thing(SERVED, replace(SERVED, masked_problems=["django-9 was in service too early"])),
     "customers during a failure": Control(
@@ -93,10 +93,8 @@ CONTROLS: dict[str, Control] = {
     "share of customers turned away": thing(replace(SERVED, failed=30), replace(SERVED, failed=31)),
     "speed of the answers": thing(SERVED, replace(SERVED, p95=2.5)),
     "longest time without an answer": thing(SERVED, replace(SERVED, gap=1.2)),
-    "sales in every database": sales("stores/common/ledger.read_everywhere", _ALL, _ONE_LACKS),
-    "shop's own list of sales": sales(
-        "stores/common/ledger.compare_with_listed_rows", ReadBack([LEDGER]), ReadBack([LOST])
-    ),
-    "sales after the loss of power": sales("stores/common/ledger.read_everywhere", _ALL, _ONE_LACKS, failover([])),
+    "sales in every database": sales("common/ledger.read_everywhere", _ALL, _ONE_LACKS),
+    "shop's own list of sales": sales("common/ledger.compare_with_listed_rows", ReadBack([LEDGER]), ReadBack([LOST])),
+    "sales after the loss of power": sales("common/ledger.read_everywhere", _ALL, _ONE_LACKS, failover([])),
     "state of the stored data": sales("installation.find_corruption", (), ["an index is not sound"]),
 }

@@ -34,7 +34,7 @@ from support.tests.controls.control import THING, Later
 from support.tests.controls.table import CONTROLS
 from support.tests.fakes.shop_profile import SHOP
 
-_FOLDERS = "checks failover journeys scenario stores"
+_FOLDERS = "checks journeys scenario stores"
 # Modules by their last name, and by that of their folder where two have the same, such as "redis/failover".
 # If several share a name, the first that has the wanted attribute is used. The library comes before the examples.
 _MODULES = [
@@ -112,6 +112,8 @@ class ControlWorld:
         dummy.__class__, dummy.entry, dummy.system = kind, entry, self.installation
         dummy.data_member_count = entry.min_pods
         dummy.checkers, dummy.read_places = EXACTLY_ONCE, lambda _: ()
+        if not hasattr(kind, "split_brain_evidence"):
+            del dummy.split_brain_evidence  # a mock would have every optional method
         for name in _REAL_STORE_METHODS:
             if hasattr(kind, name):
                 setattr(dummy, name, partial(getattr(kind, name), dummy))

@@ -16,7 +16,7 @@ from holdfast.kube.execution import ExecResult
 from holdfast.scenario.injection.injector import injector
 from holdfast.stores.common import health_checks
 from holdfast.stores.postgres import rules
-from support.tests.explained import raises_explained
+from support.tests.explained import raises_explained, texts
 from support.tests.stores.lab import STORES_NAMESPACE
 from support.tests.stores.postgres_lab import PostgresServers, namespace
 
@@ -36,7 +36,7 @@ def as_before(members: PostgresServers) -> Iterator[None]:
 
 
 def risks(members: PostgresServers, folder: Path, account: Any = (), **entry: Any) -> list[str]:
-    return members.scenario(folder, account, **entry).installation.database.risks(Deadline(10))
+    return texts(members.scenario(folder, account, **entry).installation.database.risks(Deadline(10)))
 
 
 @pytest.mark.parametrize(
@@ -116,8 +116,8 @@ def test_a_file_that_a_restart_would_read_counts_although_the_server_is_safe(
     members: PostgresServers, tmp_path: Path, name: str
 ) -> None:
     members.execute(f"ALTER SYSTEM SET {name} = off")  # and no reload
-    (found,) = risks(members, tmp_path, {"user": "postgres"})
-    assert (found.rule.code, f"{name} is off for the server" in found) == ("postgres-unsafe-at-start", True)
+    (found,) = members.scenario(tmp_path, {"user": "postgres"}).installation.database.risks(Deadline(10))
+    assert (found.rule.code, f"{name} is off for the server" in found.text) == ("postgres-unsafe-at-start", True)
 
 
 def test_an_account_that_may_not_read_the_files_goes_by_the_manifests(members: PostgresServers, tmp_path: Path) -> None:

@@ -132,7 +132,7 @@ def test_the_role_of_rds_itself_is_no_risk(rented: Rented) -> None:
     try:
         assert rented.store().risks(Deadline(5)) == []
         rented.members.execute("ALTER ROLE rdsadmin RENAME TO reports")
-        assert "is local for the role reports" in rented.store().risks(Deadline(5))[0]
+        assert "is local for the role reports" in str(rented.store().risks(Deadline(5))[0])
     finally:
         rented.members.execute("DROP ROLE IF EXISTS rdsadmin, reports")
 
@@ -141,7 +141,7 @@ def test_fsync_is_no_risk_where_commits_wait_for_the_safekeepers_of_neon(rented:
     members = rented.members
     members.configure("fsync", "off")
     try:
-        assert "fsync is off" in rented.store().risks(Deadline(5))[0]
+        assert "fsync is off" in str(rented.store().risks(Deadline(5))[0])
         members.configure("synchronous_standby_names", "walproposer")
         assert rented.store().risks(Deadline(5)) == []
     finally:

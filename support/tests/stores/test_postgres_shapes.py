@@ -11,7 +11,7 @@ import pytest
 
 from holdfast.base.errors import AccessDenied, Unknown
 from holdfast.base.waiting import Deadline
-from support.tests.explained import raises_explained
+from support.tests.explained import raises_explained, texts
 from support.tests.marks import marks_tests
 from support.tests.stores.lab import (
     ADDRESSES,
@@ -52,7 +52,7 @@ def test_a_standalone_server_without_a_persistent_volume(members: PostgresServer
     database.system.subject = "orders"
     assert database.risks(Deadline(10)) == []
     cluster.objects["pods", STORES_NAMESPACE, "db-0"]["spec"]["volumes"] = [{"name": "data", "emptyDir": {}}]
-    assert database.risks(Deadline(10)) == ["database data is not on a persistent volume: db-0"]
+    assert texts(database.risks(Deadline(10))) == ["database data is not on a persistent volume: db-0"]
 
 
 @pytest.mark.parametrize("manager", [{}, REPMGR], ids=["no manager", "failover_by"])
@@ -83,7 +83,7 @@ def test_an_asynchronous_replica_is_a_risk_only_where_it_would_be_promoted(
         wait_until(lambda: not managed.synchronous(), "no commit waits")
         assert (leadership_problems(fixed), fixed.risks(Deadline(10))) == ([], [])
         expected = "replicas are asynchronous: no synchronous replica (synchronous_standby_names is '')"
-        assert leadership_problems(managed) == managed.risks(Deadline(10)) == [expected]
+        assert leadership_problems(managed) == texts(managed.risks(Deadline(10))) == [expected]
     finally:
         members.configure("synchronous_standby_names", '"db-1"')
         members.synchronous()
@@ -97,7 +97,9 @@ def test_one_statefulset_for_each_member(members: PostgresServers, tmp_path: Pat
     database = database_in(members, cluster, tmp_path, statefulset=names, **REPMGR)
     assert (database.problems(Deadline(10)), database.synchronous()) == ([], ["db-b-0"])
     cluster.delete("pods", "db-b-0", STORES_NAMESPACE)
-    assert {"orders db-a + db-b has 1 of 2 replicas", "0 replicas instead of 1"} <= {*database.problems(Deadline(10))}
+    assert {"orders db-a + db-b has 1 of 2 replicas", "0 replicas instead of 1"} <= {
+        *texts(database.problems(Deadline(10)))
+    }
 
 
 def test_patroni_without_records_or_labels_in_kubernetes(members: PostgresServers, tmp_path: Path) -> None:

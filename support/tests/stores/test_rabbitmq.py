@@ -238,7 +238,7 @@ def test_partition_handling_matters_only_without_khepri(api, make_store, tmp_pat
     api["nodes"][0]["config_files"] = [str(tmp_path / name) for name in files]
     store = make_store()
     store.system.cluster.answer = run
-    assert [message in risk for risk in store.split_risks()] == ([True] if message else [])
+    assert [message in str(risk) for risk in store.split_risks()] == ([True] if message else [])
     api["feature-flags"][0]["state"] = "enabled"
     assert not store.split_risks()
 

@@ -205,7 +205,7 @@ def test_data_outside_the_volume_is_a_risk(make_store):
         store.system.cluster.objects["pods", STORES_NAMESPACE, pod.name]["spec"]["containers"][0]["volumeMounts"][0][
             "mountPath"
         ] = "/mnt"
-    assert store.risks(Deadline(1)) == ["queue data is not on a persistent volume: mq-0, mq-1, mq-2"]
+    assert list(map(str, store.risks(Deadline(1)))) == ["queue data is not on a persistent volume: mq-0, mq-1, mq-2"]
 
 
 def test_a_server_that_would_wait_a_week_for_a_majority_is_not_evicted(brokers, make_store):

@@ -21,7 +21,7 @@ from holdfast.stores.postgres.restore.loss import ArchivedRange
 from holdfast.stores.postgres.restore.restore_method import ArchiveState
 from holdfast.stores.postgres.restore.server import DrillServer
 from holdfast.verdicts.restore import DurationBounds
-from support.tests.explained import raises_explained
+from support.tests.explained import raises_explained, texts
 from support.tests.stores import postgres_lab
 from support.tests.stores.lab import ADDRESSES, address, write
 from support.tests.stores.postgres_lab import PostgresServers
@@ -118,8 +118,8 @@ def test_a_segment_holds_the_writes_before_its_switch(members: PostgresServers, 
 
 def test_a_server_that_archives_nothing_has_nothing_to_restore(database: Any) -> None:
     way = open_restore_method(database)
-    assert (way.cycle().seconds, list(way.pin().missing)) == (inf, ["archive_mode is off"])
-    assert "archive_mode is off" in database.other_risks()
+    assert (way.cycle().seconds, texts(way.pin().missing)) == (inf, ["archive_mode is off"])
+    assert "archive_mode is off" in texts(database.other_risks())
     refusal, risk, *_ = preflight_problems(database)
     assert "there is no namespace copies" in refusal
     assert risk == "restore: archive_mode is off (PG-116) [postgres-wal-not-archived]"
@@ -174,7 +174,7 @@ def test_a_backup_that_holdfast_cannot_see_must_have_what_is_older_than_every_s(
     way, now = open_restore_method(database), database.system.cluster.now()
     samples = [writing.WriteCheckpoint(seq, 0, now - timedelta(seconds=age)) for seq, age in enumerate((400, 301, 100))]
     assert writing.archived(samples, way.pin(), 0) == ArchivedRange(1, inf, enforced=False)
-    assert (way.pin().claimed, list(risks(database))) == (True, ["`every_s` is 5 minutes"])
+    assert (way.pin().claimed, texts(risks(database))) == (True, ["`every_s` is 5 minutes"])
     with pytest.raises(ValueError, match="not both"):
         type(database.entry.restore.method_section).model_validate(section | {"cronjob": "dump"})
 
