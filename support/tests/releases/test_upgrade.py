@@ -187,15 +187,58 @@ def test_a_scenario_that_gains_writes_is_named(tmp_path: Path, given: str, is_na
     assert ("features/a.feature:3: holdfast writes test data to the database" in said) is is_named, said
 
 
-def test_a_name_that_selects_other_scenarios_is_named(tmp_path: Path) -> None:
-    commands = [
-        "holdfast test \\\n  --name 'leading database is killed'",
-        "holdfast test --name node",
-        'holdfast test --name "primary database is killed" --name zone',
-        "docker run --name node",
-    ]
-    (tmp_path / "ci.sh").write_text("\n".join(commands))
-    _, lost, gained = re.split(r"(?m)^ci.sh:[23]: .*$", said := upgraded(tmp_path)[1])
-    assert said.count("ci.sh:") == 2
-    assert "no longer selected: features/postgres/failover.feature:" in lost
-    assert "now selected: features/web/without_a_machine.feature:" in gained
+def checked_script(folder: Path, script: str, *, has_profile: bool = True) -> tuple[int, str]:
+    (folder / "holdfast.yaml").write_text(json.dumps(PROFILE) if has_profile else "")
+    (folder / "ci.sh").write_text(script)
+    return upgraded()
+
+
+def fault_folders(said: str) -> set[str]:
+    return set(re.findall(r"fault: \S*features/([^/]+)/", said))
+
+
+def test_a_name_lists_every_fault_that_it_selects_and_no_harmless_scenario(tmp_path: Path) -> None:
+    code, said = checked_script(tmp_path, "holdfast test --name primary", has_profile=False)
+    assert code == ExitCode.OK
+    for ending in ("when its primary crashes", "its primary is killed without warning", "keeps the replicated data"):
+        assert re.search(rf"(?m)fault: \S*features/redis/failover.feature:\d+: .*{ending}$", said), said
+    assert "agree on the primary" not in said
+
+
+@pytest.mark.parametrize(("option", "is_restricted"), [("", True), ("--profile other.yaml", False)])
+def test_a_name_is_checked_in_the_folders_of_the_profile(tmp_path: Path, option: str, is_restricted: bool) -> None:
+    folders = fault_folders(checked_script(tmp_path, f"holdfast test --name node {option}")[1])
+    assert folders >= {"postgres", "web"}
+    assert (folders == {"postgres", "web"}) is is_restricted
+
+
+def test_a_name_that_selects_nothing_must_be_changed_by_hand(tmp_path: Path) -> None:
+    code, said = checked_script(tmp_path, "holdfast test \\\n  --name 'leading database is killed'")
+    assert code == ExitCode.USAGE
+    assert 'ci.sh:2: --name "leading database is killed" selects nothing' in said
+    assert re.search(r"no longer matches: \S*features/postgres/failover.feature:", said)
+    assert "1 places to change by hand" in said
+
+
+def test_a_name_of_the_teams_own_scenario_needs_no_change(tmp_path: Path) -> None:
+    (tmp_path / "features").mkdir()
+    (tmp_path / "features/a.feature").write_text("Feature: Ours\n  Scenario: Our basket\n")
+    code, said = checked_script(tmp_path, "holdfast test --name 'Our basket'")
+    assert code == ExitCode.OK
+    assert "selects no shipped fault" in said
+
+
+def test_a_name_with_paths_also_lists_the_faults_whose_step_matches(tmp_path: Path) -> None:
+    by_title = checked_script(tmp_path, "holdfast test --name primary", has_profile=False)[1]
+    with_paths = checked_script(tmp_path, "holdfast test features/redis --name primary", has_profile=False)[1]
+    assert "even when a Sentinel is down" not in by_title
+    assert "even when a Sentinel is down" in with_paths
+
+
+def test_variables_comments_and_other_commands_need_no_change(tmp_path: Path) -> None:
+    commands = ['holdfast test --name "$ONLY" | tail -n 987', "# holdfast test --name xyz", "docker run --name xyz"]
+    (tmp_path / "pod.yaml").write_text("args: [--name=xyz]")
+    code, said = checked_script(tmp_path, "\n".join(commands))
+    assert code == ExitCode.OK
+    assert said.count("--name") == 1
+    assert "was not checked" in said

@@ -54,8 +54,9 @@ def upgrade(paths: Sequence[Path], echo: Callable[[str], object], *, dry_run: bo
             echo(f"{shown}: not upgraded: {error.strerror}")
             manual_changes += 1
     for path in paths or [workspace_dir()]:
-        for remark in selections.find_changed_selections(path):
+        for remark, needs_action in selections.check_name_options(path):
             echo(remark)
+            manual_changes += needs_action
     outcome = "to rewrite" if dry_run else "rewritten"
     echo(f"{changed} of {len(files)} files {outcome}; {manual_changes} places to change by hand.")
     return ExitCode.USAGE if manual_changes else ExitCode.OK
