@@ -66,7 +66,7 @@ Feature: Automatic failover of a database
 
   Rule: Confirmed data also survives a restart of all servers after a crash
 
-    @PG-104 @critical @disruptive @id.10
+    @PG-104 @critical @disruptive @needs.destructive @id.10
     Scenario: Nothing is lost when the primary database crashes and later all its servers restart
       When the primary database crashes
       Then the database is healthy again within 120 seconds

@@ -33,7 +33,7 @@ Feature: A database survives the loss of a node, and a total outage
 
   Rule: After a total outage the database comes back by itself with all its data
 
-    @self-healing @PG-109 @critical @destructive @id.19
+    @self-healing @PG-109 @critical @destructive @needs.destructive @id.19
     Scenario: Nothing is missing after every database server was killed at the same moment
       Given data is being saved in the database all the time
       When every database server is killed without warning

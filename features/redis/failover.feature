@@ -54,7 +54,7 @@ Feature: Automatic failover of a cache
 
   Rule: After a total outage the cache comes back by itself with its replicated data
 
-    @self-healing @RD-109 @critical @destructive @id.53
+    @self-healing @RD-109 @critical @destructive @needs.destructive @id.53
     Scenario: The cache is back with its replicated data after all its pods were killed at the same moment
       Given data is being saved in the cache all the time
       When every part of the cache is killed without warning

@@ -32,7 +32,7 @@ Feature: Outages of database and cache
       Given the operator has deployed a model
       And customers are asking questions and logging in
 
-    @BS-406 @disruptive @id.437
+    @BS-406 @disruptive @needs.destructive @id.437
     Scenario: No request fails while the cache is down
       When every pod of the cache is stopped for 20 seconds
       Then no requests fail

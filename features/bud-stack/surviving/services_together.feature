@@ -35,7 +35,7 @@ Feature: Services working together
 
   Rule: People are told when a service is down, and lose nothing
 
-    @self-healing @BS-342 @disruptive @id.444
+    @self-healing @BS-342 @disruptive @needs.destructive @id.444
     Scenario Outline: The operator can continue when the <service> is back
       Given the operator has filled in the form for <a cluster or model>
       When every pod of the <service> is stopped for up to 30 seconds
@@ -51,7 +51,7 @@ Feature: Services working together
         | simulator       | a model            | chooses the cluster again |
         | model service   | a cloud model      | submits the form          |
 
-    @self-healing @BS-342 @disruptive @id.445
+    @self-healing @BS-342 @disruptive @needs.destructive @id.445
     Scenario Outline: Questions are answered, and recorded later, when <a service or table> is <stopped or locked>
       Only the request for the usage is refused. "No requests fail" is about the questions.
 
@@ -70,7 +70,7 @@ Feature: Services working together
 
   Rule: Every progress message arrives
 
-    @self-healing @BS-345 @disruptive @id.446
+    @self-healing @BS-345 @disruptive @needs.destructive @id.446
     Scenario Outline: No progress message is lost when <the application or its record> is <stopped or locked>
       Given no service is starting or stopping
       When the operator deploys a model that starts slowly

@@ -23,7 +23,7 @@ Feature: Readiness
       Then the health check says that every service works
       And every answer comes within 2 seconds
 
-    @HD-301 @disruptive @id.200
+    @HD-301 @disruptive @needs.destructive @id.200
     Scenario Outline: The health check names the <service> while it is stopped
       When every pod of the <service> is stopped for up to 20 seconds
       And an operator opens the health check of the store

@@ -10,7 +10,7 @@ Feature: The store stays open without one of its services
       Given a product is in stock
       And customers are buying
 
-    @HD-341 @critical @disruptive @id.243
+    @HD-341 @critical @disruptive @needs.destructive @id.243
     Scenario Outline: Customers still see pages without the <service>, and can order again when it is back
       When every pod of the <service> is stopped for 15 seconds
       And a customer opens the page of the product
@@ -26,7 +26,7 @@ Feature: The store stays open without one of its services
 
   Rule: Pages are complete again when a stopped service is back
 
-    @HD-341 @HD-124 @disruptive @id.244
+    @HD-341 @HD-124 @disruptive @needs.destructive @id.244
     Scenario: Pages show the price while the stock service is stopped, and the stock when it is back
       Given a product is in stock
       And customers are looking at goods
@@ -48,7 +48,7 @@ Feature: The store stays open without one of its services
       And every confirmed sale is stored exactly once
       And no pod of the gateway has restarted
 
-    @HD-343 @disruptive @id.246
+    @HD-343 @disruptive @needs.destructive @id.246
     Scenario: Services that cannot work without the database get no more requests
       When every pod of the database is stopped for 20 seconds
       Then the stock service is taken out of service within 10 seconds

@@ -12,7 +12,7 @@ Feature: Health and monitoring
       When an operator opens the status pages
       Then every status page says within 3 seconds that everything works
 
-    @JS-1001 @disruptive @needs.instance_access @id.97
+    @JS-1001 @disruptive @needs.instance_access @needs.destructive @id.97
     Scenario Outline: When the <part> does not answer, every status page says so
       When every pod of the <part> hangs for 20 seconds
       Then every status page says within 6 seconds that the <part> is unavailable

@@ -71,7 +71,7 @@ Feature: Baskets and sign-ins survive the loss of a cache server
       And 95 % of the served customers waited at most 2 seconds
       And no pod of the application was taken out of service
 
-    @JS-605 @disruptive @id.155
+    @JS-605 @disruptive @needs.destructive @id.155
     Scenario: Sales continue while the whole cache is down
       Given customers are buying
       When every cache server hangs for 20 seconds

@@ -48,7 +48,7 @@ Feature: Sales survive the loss of a database server
       And every part of the shop uses the new primary within 10 seconds
       And every confirmed sale is stored exactly once
 
-    @JS-504 @critical @disruptive @id.162
+    @JS-504 @critical @disruptive @needs.destructive @id.162
     Scenario: No confirmed sale is lost when the primary is killed and then every database server is restarted
       When the primary database is killed without warning
       Then the database is healthy again within 120 seconds

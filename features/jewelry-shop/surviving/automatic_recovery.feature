@@ -10,7 +10,7 @@ Feature: Automatic recovery from a total outage
     Background:
       Given customers are buying
 
-    @JS-1151 @critical @destructive @id.169
+    @JS-1151 @critical @destructive @needs.destructive @id.169
     Scenario: Nothing is missing after every part was killed at the same moment
       Given the salesperson has signed in on the website and parked a basket
       When every part of the system is killed without warning
@@ -20,7 +20,7 @@ Feature: Automatic recovery from a total outage
       And the sign-in is still there
       And the parked basket is still there
 
-    @JS-1151 @destructive @needs.node_power @id.170
+    @JS-1151 @destructive @needs.node_power @needs.destructive @id.170
     Scenario: Nothing is missing after a power cut
       Given the salesperson has signed in on the website and parked a basket
       When every node is without power for 20 seconds

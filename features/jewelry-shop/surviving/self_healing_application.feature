@@ -53,7 +53,7 @@ Feature: Self-healing application
       Then the second pod keeps running until the first one is replaced
       And no requests fail
 
-    @failover @JS-806 @destructive @needs.nodes.3 @needs.node_power @needs.ingress @id.185
+    @failover @JS-806 @destructive @needs.nodes.3 @needs.node_power @needs.ingress @needs.destructive @id.185
     Scenario: When one node is lost, the others serve the customers
       Given a pod of every part runs on a node that may be switched off
       And customers are buying
@@ -68,7 +68,7 @@ Feature: Self-healing application
     Background:
       Given customers are buying
 
-    @JS-804 @critical @destructive @id.186
+    @JS-804 @critical @destructive @needs.destructive @id.186
     Scenario: Customers are told when the database is down, and can buy as soon as it is back
       Given the health of every pod of the application is being monitored
       When every database server hangs for 40 seconds
@@ -77,7 +77,7 @@ Feature: Self-healing application
       And customers can buy again within 10 seconds after the database is back
       And no pod of the application has restarted
 
-    @JS-804 @destructive @needs.network_policies @id.187
+    @JS-804 @destructive @needs.network_policies @needs.destructive @id.187
     Scenario: Customers are told when the connection to the database is lost, and can buy as soon as it is back
       Given the health of every pod of the application is being monitored
       When the application is cut off from the database for 30 seconds

@@ -21,7 +21,7 @@ Feature: Readiness of the cloud
 
   Rule: A part that cannot work says what is missing
 
-    @PC-101 @disruptive @id.302
+    @PC-101 @disruptive @needs.destructive @id.302
     Scenario: A scheduler that starts without the database is not ready
       When every pod of the database is stopped for up to 50 seconds
       And one scheduler is replaced

@@ -64,7 +64,7 @@ Feature: Finding the schedulers
 
   Rule: Without service discovery the gateway uses the configured address
 
-    @failover @PC-306 @critical @disruptive @id.313
+    @failover @PC-306 @critical @disruptive @needs.destructive @id.313
     Scenario: Customers keep ordering at new schedulers while the DNS server is down
       Given customers are ordering workloads
       When the DNS server is stopped
@@ -85,7 +85,7 @@ Feature: Finding the schedulers
       And customers are served again within 5 seconds
       And no order is lost, duplicated, or carried out although it was refused
 
-    @PC-306 @disruptive @id.315
+    @PC-306 @disruptive @needs.destructive @id.315
     Scenario: A gateway that knows no scheduler at all says so and stays up
       Given customers are ordering workloads
       When the gateway loses its configured address

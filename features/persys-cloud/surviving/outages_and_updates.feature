@@ -48,7 +48,7 @@ Feature: Outages and updates of the cloud
 
   Rule: Workloads and accepted orders survive an outage of the database
 
-    @self-healing @PC-623 @PC-509 @critical @disruptive @id.354
+    @self-healing @PC-623 @PC-509 @critical @disruptive @needs.destructive @id.354
     Scenario: Workloads keep running while the database is down, and no order is lost
       Given workloads are running on every server
       And customers are ordering workloads

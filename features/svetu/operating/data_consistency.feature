@@ -52,7 +52,7 @@ Feature: Data consistency
 
   Rule: Changes made during an outage are copied afterwards, each exactly once
 
-    @self-healing @SV-411 @disruptive @id.253
+    @self-healing @SV-411 @disruptive @needs.destructive @id.253
     Scenario Outline: No change is lost while the <part> is down
       When every pod of the <part> is stopped for up to 60 seconds
       And meanwhile 5 ordinary customers publish, open, search for, change and remove a listing one after the other

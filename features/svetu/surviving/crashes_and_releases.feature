@@ -10,7 +10,7 @@ Feature: Crashes, lost databases and releases of the marketplace
 
   Rule: Monolith and listings service recover by themselves
 
-    @self-healing @SV-701 @critical @disruptive @id.282
+    @self-healing @SV-701 @critical @disruptive @needs.destructive @id.282
     Scenario Outline: The marketplace is back soon after <one or every pod> of the monolith <is killed or hangs>
       When <one or every pod> of the monolith <is killed or hangs>
       Then customers are served again within <time>
@@ -21,7 +21,7 @@ Feature: Crashes, lost databases and releases of the marketplace
         | a pod            | is killed without warning   | 30 seconds |
         | every pod        | hangs for up to 120 seconds | 45 seconds |
 
-    @failover @self-healing @SV-701 @critical @disruptive @id.283
+    @failover @self-healing @SV-701 @critical @disruptive @needs.destructive @id.283
     Scenario Outline: No reader notices that <one or every pod> of the listings service <is killed or hangs>
       When <one or every pod> of the listings service <is killed or hangs>
       Then customers are served by monolith and listings service again within <time>
@@ -33,7 +33,7 @@ Feature: Crashes, lost databases and releases of the marketplace
         | a pod            | is killed without warning   | 30 seconds |
         | every pod        | hangs for up to 120 seconds | 45 seconds |
 
-    @self-healing @SV-701 @disruptive @id.284
+    @self-healing @SV-701 @disruptive @needs.destructive @id.284
     Scenario: A listings service that hangs only for a moment is not restarted
       When every pod of the listings service hangs for 5 seconds
       Then no requests fail
@@ -41,7 +41,7 @@ Feature: Crashes, lost databases and releases of the marketplace
 
   Rule: No confirmed listing is lost when a database stops
 
-    @self-healing @SV-703 @critical @disruptive @id.285
+    @self-healing @SV-703 @critical @disruptive @needs.destructive @id.285
     Scenario Outline: The <part> recovers when the <database> is back
       When every pod of the <database> is stopped for 15 seconds
       Then the <part> is taken out of service within 15 seconds

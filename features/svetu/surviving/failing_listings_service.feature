@@ -6,7 +6,7 @@ Feature: Failure of the listings service
 
   Rule: The monolith answers when the listings service cannot
 
-    @failover @self-healing @SV-603 @SV-605 @SV-411 @critical @disruptive @id.287
+    @failover @self-healing @SV-603 @SV-605 @SV-411 @critical @disruptive @needs.destructive @id.287
     Scenario: No request fails while the listings service is down, and it is used again when it is back
       Given customers are using the marketplace
       When every pod of the listings service is stopped for 30 seconds
@@ -33,7 +33,7 @@ Feature: Failure of the listings service
       Then everybody is served by the listings service
       And the listings service is given at most 500 milliseconds to answer
 
-    @failover @SV-613 @disruptive @id.290
+    @failover @SV-613 @disruptive @needs.destructive @id.290
     Scenario: An outage never looks like a missing listing or an empty search
       When every pod of the listings database is stopped for up to 60 seconds
       And meanwhile 5 invited customers open and search for a listing one after the other
@@ -42,7 +42,7 @@ Feature: Failure of the listings service
       When an invited customer opens an unknown listing
       Then the last request is refused because the listing is unavailable at the moment
 
-    @SV-613 @disruptive @id.291
+    @SV-613 @disruptive @needs.destructive @id.291
     Scenario: While both databases are down, customers are told to try again
       When every pod of the listings database is stopped for up to 60 seconds
       And every pod of the monolith database is stopped for up to 60 seconds

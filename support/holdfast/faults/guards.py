@@ -183,7 +183,7 @@ class Guards:
                     checks.append(partial(self._check_system_health, part_namespace, pods_by_part))
             run_concurrently(*checks)
         for part_namespace, pods_by_part in pods_by_namespace.items():
-            self._check_blast_radius(part_namespace, blast_radius, pods_by_part)
+            self.check_blast_radius(part_namespace, blast_radius, pods_by_part)
 
     def _checks_of_targets(
         self, namespace: str, pods_by_part: Mapping[str, Sequence[Json]], blast_radius: BlastRadius
@@ -389,7 +389,7 @@ class Guards:
                 f"Find out why: kubectl -n {namespace} describe {kind} {name}",
             )
 
-    def _check_blast_radius(
+    def check_blast_radius(
         self, namespace: str, blast_radius: BlastRadius, pods_by_part: Mapping[str, Sequence[Json]]
     ) -> None:
         """Raise Refusal if the fault hits more in this namespace than the profile allows.

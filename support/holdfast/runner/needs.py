@@ -26,6 +26,7 @@ from holdfast.programs import optional
 from holdfast.runner import netpol_preflight, rbac
 from holdfast.runner.run_hooks import hooks_for
 from holdfast.runner.tags import Tag
+from holdfast.runner.tags import needs as needs_among
 from holdfast.scenario.platform.store_workload import workload_class_for
 from holdfast.stores.common.external import opt_in
 from holdfast.stores.common.store_kind import KINDS
@@ -45,10 +46,12 @@ def effective_needs(needs: Iterable[Tag]) -> list[Tag]:
     """Return the @needs tags that must be met.
 
     @needs.node_loss replaces the tags for node power and network, because the node agent can simulate the loss.
+    Either way, it implies @needs.destructive.
     """
     tags = list(needs)
     if any(tag.name == "needs.node_loss" for tag in tags):
-        return [tag for tag in tags if tag.name not in ("needs.node_power", "needs.node_network")]
+        kept = [tag for tag in tags if tag.name not in ("needs.node_power", "needs.node_network")]
+        return [*needs_among({"needs.destructive"}), *kept]
     return tags
 
 
@@ -150,7 +153,7 @@ class NeedsChecker:
         """Return a skip reason if neither the provider nor the node agent can simulate the loss of a node, or ""."""
         if not (reason := self._why_no_node_faults()):
             return ""
-        fallback_problem = self._profile.unmet_need("destructive") or self._why_no_node_agent()
+        fallback_problem = self._why_no_node_agent()
         return f"{reason}, nor can the node's pods be cut off instead ({fallback_problem})" if fallback_problem else ""
 
     def _why_no_node_agent(self) -> str:

@@ -9,7 +9,7 @@ from holdfast.base.errors import Refusal, Skipped, Unknown
 from holdfast.checks.workloads.pressure import RESOURCE_BY_MEANS, require_limits
 from holdfast.commands.profile_check.fault_plan.admission import Admission
 from holdfast.commands.profile_check.fault_plan.node_targets import NodeTargets
-from holdfast.commands.profile_check.fault_plan.outages import predict_skip
+from holdfast.commands.profile_check.fault_plan.outages import predict_skip, require_allowed_pods
 from holdfast.faults import means
 from holdfast.faults.base import Fault
 from holdfast.faults.crashes import running_containers
@@ -72,10 +72,13 @@ class Mechanisms:
             return f"{_SKIPPED}no switchover possible"
         try:
             self._admission.check_hit(hit, name)
-            return self._find_mechanism(hit, name)
+            mechanism = self._find_mechanism(hit, name)
         except NotAdmitted as reason:
             self.denied.setdefault(hit, str(reason))
             return f"{_SKIPPED}not admitted"
+        if not mechanism.startswith(_SKIPPED) and self._is_refused(hit, name):
+            return "refused: lacks.destructive"
+        return mechanism
 
     def describe_node_fault(self, hit: Hit, node_targets: NodeTargets) -> str:
         """Return how a fault of a node or zone would be injected, or that the guards of a run would reject it."""
@@ -115,6 +118,17 @@ class Mechanisms:
             return False
         self.denied.setdefault(hit, skip.reason)
         return True
+
+    def _is_refused(self, hit: Hit, name: str) -> bool:
+        """Return whether a run would refuse the planned fault as destructive. If so, add the reason to `caveats`."""
+        try:
+            require_allowed_pods(self._system, hit, name)
+        except Refusal as refusal:
+            self.caveats[f"A fault would be refused, and its scenario inconclusive. {refusal}"] = None
+            return True
+        except _EXPECTED_ERRORS:  # a run finds it out
+            pass
+        return False
 
     def _rejects_switchover(self, hit: Hit, name: str) -> bool:
         """Return whether the store would make a run skip its switchover. If so, record the reason in `denied`."""

@@ -6,8 +6,9 @@ from collections.abc import Mapping, Sequence
 
 from holdfast.base.errors import Refusal, Skipped
 from holdfast.faults import means
-from holdfast.faults.guards import require_safe_node
+from holdfast.faults.guards import BlastRadius, require_safe_node
 from holdfast.faults.nodes import NodeFailure
+from holdfast.runner.cluster_setup import create_guards
 from holdfast.scenario.injection import lost_nodes
 from holdfast.scenario.injection.hits import Hit, Whom
 from holdfast.scenario.platform.workloads import Pod
@@ -20,6 +21,7 @@ Rejections = Mapping[str, Refusal | Skipped]  # by node or zone
 def find_rejections(world: World, hit: Hit, candidates: Mapping[str, Sequence[str]]) -> Rejections:
     """Return why a run would refuse or skip the fault, for each node or zone where it would. Raises `ApiError`."""
     rejections: dict[str, Refusal | Skipped] = {}
+    guards = create_guards(world.installation.cluster, world.installation.profile, "check")
     for node_or_zone, nodes in candidates.items():
         try:
             if hit.means in means.BY_PLATFORM and hit.whom is not Whom.ALL_NODES:
@@ -29,6 +31,8 @@ def find_rejections(world: World, hit: Hit, candidates: Mapping[str, Sequence[st
                 require_safe_node(world.installation.cluster, node_or_zone)
             elif hit.means is means.DROP:
                 lost_nodes.require_readiness_probes(world, nodes)
+            if hit.means in means.BY_PLATFORM:
+                guards.check_blast_radius("", BlastRadius(nodes=nodes), {})
         except (Refusal, Skipped) as rejection:
             rejections[node_or_zone] = rejection
     return rejections

@@ -1,10 +1,12 @@
-"""Predicts which listed faults a run would skip because a store might not recover from them."""
+"""Predicts which listed faults a run would skip because a store might not recover, or refuse as destructive."""
 
 from __future__ import annotations
 
 from dataclasses import dataclass
 
 from holdfast.base.errors import Skipped
+from holdfast.faults.guards import BlastRadius
+from holdfast.runner.cluster_setup import create_guards
 from holdfast.scenario.guards.outage_recovery import require_recovery
 from holdfast.scenario.injection.hits import NODE_TARGETS, Hit, Whom
 from holdfast.scenario.platform.installation import Installation
@@ -19,6 +21,7 @@ _MEMBERS_HIT = {
     Whom.SUCCESSOR: slice(2),
     Whom.WORKLOAD: slice(0),
 }
+_CERTAIN_TARGETS = (Whom.ALL, Whom.IN_TURN, Whom.TWO, Whom.ONE, Whom.PRIMARY)  # hit even if the workload has one pod
 
 
 @dataclass(frozen=True, slots=True)
@@ -41,6 +44,17 @@ def predict_skip(system: Installation, platform: Installation, hit: Hit, name: s
     pods = system.parts.ready_pods(name)[_MEMBERS_HIT.get(hit.whom, slice(1))]
     reason = _skip_reason(system, hit, name, pods)
     return PredictedSkip(reason) if reason else None
+
+
+def require_allowed_pods(system: Installation, hit: Hit, name: str) -> None:
+    """Raise the Refusal of a run if the planned fault takes more pods of the workload than the profile allows."""
+    if not system.profile.lacks.destructive or hit.whom not in _CERTAIN_TARGETS:
+        return
+    namespace = system.profile.namespace_of(name)
+    pods = system.parts.ready_pods(name)[_MEMBERS_HIT.get(hit.whom, slice(1))]
+    blast_radius = BlastRadius([(namespace, pod.name) for pod in pods])
+    guards = create_guards(system.cluster, system.profile, "check")
+    guards.check_blast_radius(namespace, blast_radius, {name: system.parts.pod_objects(name)})
 
 
 def _predict_for_nodes(system: Installation, platform: Installation, hit: Hit) -> PredictedSkip | None:
