@@ -24,7 +24,7 @@ def test_the_finding_stays_until_the_dynamic_default_is_changed_too(tmp_path):
             return [risk for risk in store(replicas=3).other_risks() if risk.rule.code == "kafka-topic-defaults"]
 
         wait_until(unsafe_defaults, "the restarted broker reports its defaults")
-        assert unsafe_defaults()[0].endswith(": min.insync.replicas is 1")
+        assert unsafe_defaults()[0].text.endswith(": min.insync.replicas is 1")
 
         command = ["kafka.admin.ConfigCommand", "--bootstrap-server", f"{address(NODE)}:{OPEN}", "--alter"]
         default = ["--entity-type", "brokers", "--entity-default", "--add-config", "min.insync.replicas=2"]
