@@ -9,6 +9,7 @@ from support.tests.releases.frozen import CHECKOUT, unpack
 from support.tests.releases.selections import Selector
 
 SPLIT = "and later all databases restart"  # the part before the restart has become a scenario of its own
+WIDENED = "@needs.destructive"  # every total outage has it now; the changelog says so
 
 
 @pytest.fixture(scope="module")
@@ -26,7 +27,10 @@ def test_a_selection_keeps_its_faults_and_checks(recorded):
     assert len(recorded["--tags"]) > 300
     for value, released in recorded["--tags"].items():
         today = selector.select(value)
-        assert faults_of(today) == faults_of(released), value
+        if value == WIDENED:
+            assert faults_of(today) > faults_of(released)
+        else:
+            assert faults_of(today) == faults_of(released), value
         for key in released.keys() & today.keys():
             if not released[key]["name"].endswith(SPLIT):
                 assert len(today[key]["checks"]) >= len(released[key]["checks"]), released[key]["name"]
