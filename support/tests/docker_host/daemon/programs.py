@@ -14,13 +14,14 @@ from ..layout import RUN_DIR, SOCKET
 # Paths below docker_files().
 CLIENT = Path("usr/bin/docker")
 BUILDX = Path("usr/libexec/docker/cli-plugins/docker-buildx")
+COMPOSE = BUILDX.with_name("docker-compose")
 _ROOT_CONFIG = RUN_DIR / "root-client"
 
 
 @cache
 def docker_files() -> Path:
     """Return the files of Docker 26. Debian 12's 20.10 cannot start privileged containers without CAP_SYS_RESOURCE."""
-    return debian.unpacked("trixie", ("docker.io", "docker-cli", "docker-buildx"))
+    return debian.unpacked("trixie", ("docker.io", "docker-cli", "docker-buildx", "docker-compose"))
 
 
 @cache
