@@ -1,0 +1,204 @@
+"""`Platform`: the few questions that holdfast asks of the place where a system runs."""
+
+# ruff: noqa: ARG002 - the arguments are for the subclasses
+
+from __future__ import annotations
+
+from abc import ABC, abstractmethod
+from collections.abc import Callable, Collection, Mapping, Sequence, Set
+from datetime import UTC, datetime
+from typing import Any
+
+from holdfast.base.errors import Skipped
+from holdfast.base.limits import Limits
+from holdfast.base.settings import RunSettings
+from holdfast.clusters.base import NodeFaults
+from holdfast.facts.attach import Attachment
+from holdfast.faults.stop import StopMonitor
+from holdfast.kube import Cluster
+from holdfast.kube.execution import ExecResult
+from holdfast.observer.observer import Observer
+from holdfast.platforms.faults import FaultBuilder, FaultSession
+from holdfast.platforms.instances import InstanceReader
+from holdfast.profiles import Profile
+
+ConfigSnapshot = Mapping[str, Mapping[str, Any]]  # "deployments orders" -> dotted name of a setting -> value
+
+# The tags @needs.<name> that only Kubernetes can meet.
+_KUBERNETES_NEEDS = {
+    "kubernetes",
+    "nodes.2",
+    "nodes.3",
+    "zones",
+    "node_power",
+    "node_network",
+    "node_loss",
+    "drain",
+    "evict",
+    "metrics",
+    "growth",
+    "scale",
+    "rollout",
+    "load_generator",
+    "network_policies",
+    "sized_volumes",
+    "own.clusters",
+}
+
+
+class Platform(ABC):
+    """Where the system under test runs. One object serves all profiles of a run, and is thread-safe.
+
+    `namespace` is a Kubernetes namespace or a Compose project. A platform that does not respond raises ApiError, and
+    NotFound for an instance that is gone. The defaults are those of a platform that is not Kubernetes.
+    """
+
+    @property
+    @abstractmethod
+    def name(self) -> str:
+        """The platform's name in the report: "compose", "remote", or the provider of a cluster, such as "kind"."""
+
+    @property
+    @abstractmethod
+    def location(self) -> str:
+        """Where the run takes place, as it follows the system's name: `in the Compose project "orders"`."""
+
+    # Kubernetes itself
+
+    @property
+    def cluster(self) -> Cluster:
+        """The client for the Kubernetes API. Raises Skipped on any other platform."""
+        raise Skipped(self.why_not_kubernetes)
+
+    @property
+    def why_not_kubernetes(self) -> str:
+        """The skip reason for a scenario about Kubernetes itself. Empty on Kubernetes."""
+        return "it is about Kubernetes, and the profile names no `cluster`"
+
+    @property
+    def node_faults(self) -> NodeFaults | None:
+        """The injector of node faults, or None if nodes cannot be made to fail."""
+        return None
+
+    # Instances
+
+    @abstractmethod
+    def instances(self, profile: Profile) -> InstanceReader:
+        """Return the reader of this profile's workloads."""
+
+    @abstractmethod
+    def exec(
+        self,
+        namespace: str,
+        pod: str,
+        command: Sequence[str],
+        *,
+        container: str | None = None,
+        stdin: bytes | None = None,
+        within: float = 10.0,
+    ) -> ExecResult:
+        """Run a command in an instance, and return its output and exit code. A non-zero exit code raises no error."""
+
+    @abstractmethod
+    def logs(
+        self,
+        namespace: str,
+        pod: str,
+        container: str | None = None,
+        *,
+        previous: bool = False,
+        since_s: int | None = None,
+        tail: int | None = None,
+    ) -> str:
+        """Return an instance's log, or with `previous` the log from before its last restart."""
+
+    @abstractmethod
+    def secret(self, namespace: str, place: str) -> str:
+        """Return the credential that the profile refers to as `place`. Raise Unknown if it is missing.
+
+        The caller masks it.
+        """
+
+    @abstractmethod
+    def settings(self, namespace: str, source: str) -> Mapping[str, str]:
+        """Return the settings of one source: the data of a ConfigMap, or the variables of a Compose service."""
+
+    def host_of(self, namespace: str, service: str) -> str:
+        """Return the DNS name by which the observer reaches a service."""
+        return service
+
+    def now(self) -> datetime:
+        """Return the time on the clock of the platform's own timestamps."""
+        return datetime.now(UTC)
+
+    # The observer and faults
+
+    @abstractmethod
+    def start_observer(self, profiles: Collection[Profile], run: str, limits: Limits) -> Observer:
+        """Start the observer, and wait until it is ready. It is called once, and `end_run` follows."""
+
+    @property
+    @abstractmethod
+    def faults(self) -> FaultBuilder:
+        """The builder of this platform's faults. Raises Skipped if it has none."""
+
+    @abstractmethod
+    def open_faults(self, profile: Profile, settings: RunSettings, limits: Limits, stop: StopMonitor) -> FaultSession:
+        """Prepare to inject faults. Raise Refusal, with nothing changed, if they are not allowed here and now."""
+
+    # Which scenarios can run
+
+    def why_skipped(self, profile: Profile, tags: Set[str], needs: Sequence[str], run: str) -> str:
+        """Return why a scenario cannot run here, or "" if it can. `needs` has its @needs tags, without that prefix."""
+        reasons = [self.why_unmet(profile, need) for need in needs]
+        if self.why_not_kubernetes in reasons:
+            return self.why_not_kubernetes
+        return "; ".join(dict.fromkeys(filter(None, reasons)))
+
+    def why_unmet(self, profile: Profile, need: str) -> str:
+        """Return why the tag @needs.<need> is not met, or "" if it is."""
+        return self.why_not_kubernetes if need in _KUBERNETES_NEEDS else profile.unmet_need(need)
+
+    # The frame of a run, in the order of the calls
+
+    @abstractmethod
+    def prepare(self, profile: Profile, scenarios: Sequence[Set[str]]) -> Profile:
+        """Check that the system is there, mask its credentials, and return the profile with what it leaves out.
+
+        `scenarios` has the tags of each selected scenario. Raises Refusal if the run cannot start.
+        """
+
+    def leftover_notices(self, profile: Profile, run: str) -> list[str]:
+        """Return messages about test data that earlier runs have left behind."""
+        return []
+
+    def properties(self) -> dict[str, str]:
+        """Return the properties for the report's environment page. `context` names what is tested."""
+        return {"platform": self.name}
+
+    def images(self, profile: Profile, names: Collection[str]) -> list[str]:
+        """Return the container images that these entries run, or [] if they cannot be read."""
+        return []
+
+    def begin_run(self, profiles: Mapping[str, Profile], scenarios: Sequence[Set[str]], run: str) -> None:  # noqa: B027
+        """Do what must precede the first scenario, once all profiles are prepared."""
+
+    def configuration(self, namespace: str, owns: Callable[[str], bool]) -> ConfigSnapshot:
+        """Read the settings that must be unchanged when a fault is over, of the objects whose name `owns` accepts."""
+        return {}
+
+    def related_configuration(self, profile: Profile) -> list[object]:
+        """Read further settings, by which a repeated scenario shows that someone has fixed the system meanwhile."""
+        return []
+
+    @property
+    def changes(self) -> Sequence[str]:
+        """A line for each change that this process has made to the platform, oldest first."""
+        return ()
+
+    def diagnostics(self, profile: Profile) -> list[Attachment]:
+        """Collect evidence after a failure, such as the state of the instances and their logs."""
+        return []
+
+    def end_run(self) -> None:  # noqa: B027
+        """Remove what the run has started, such as its observer. The run may die without this call."""
