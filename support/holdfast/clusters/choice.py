@@ -15,6 +15,7 @@ from holdfast.clusters.existing import EXISTING, ExistingProvider
 from holdfast.kube import ApiError, Cluster
 from holdfast.kube.kubeconfig import read
 from holdfast.profiles import DEFAULT_PROFILE, Profile, known_profiles, load_profile, profile_names
+from holdfast.profiles.values import KUBERNETES
 
 _DEFAULT_KUBECONFIG = "~/.kube/config"
 # Most pods, including CI jobs, have a service account. That is no reason to test their cluster, so it is opt-in.
@@ -117,6 +118,10 @@ def choose_cluster(*, assume_created: bool = False) -> ClusterChoice:
     Raises Refusal if a named file or context does not exist, or if the choice is ambiguous.
     """
     profiles = {name: load_profile(name) for name in profile_names()}
+    for name, profile in profiles.items():
+        if profile.platform != KUBERNETES:  # the user's current context has nothing to do with that system
+            problem = f"This command is about Kubernetes, but the profile {name} names no `cluster`."
+            raise Refusal(problem, "Name another profile with --profile.", ExitCode.USAGE)
     requested = wanted_platform()
     contexts = sorted({profile.cluster.context for profile in profiles.values() if profile.cluster.context})
     if len(contexts) > 1 and not os.environ.get("HOLDFAST_CONTEXT"):

@@ -5,7 +5,7 @@
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
-from collections.abc import Callable, Collection, Mapping, Sequence, Set
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence, Set
 from datetime import UTC, datetime
 from typing import Any
 
@@ -53,6 +53,8 @@ class Platform(ABC):
     NotFound for an instance that is gone. The defaults are those of a platform that is not Kubernetes.
     """
 
+    setting_noun = "variable"  # what messages call one of the values that `settings` returns
+
     @property
     @abstractmethod
     def name(self) -> str:
@@ -62,6 +64,11 @@ class Platform(ABC):
     @abstractmethod
     def location(self) -> str:
         """Where the run takes place, as it follows the system's name: `in the Compose project "orders"`."""
+
+    @property
+    def runs_on_this_host(self) -> bool:
+        """Whether the system is known to share its CPUs with this process."""
+        return False
 
     # Kubernetes itself
 
@@ -146,6 +153,10 @@ class Platform(ABC):
     def open_faults(self, profile: Profile, settings: RunSettings, limits: Limits, stop: StopMonitor) -> FaultSession:
         """Prepare to inject faults. Raise Refusal, with nothing changed, if they are not allowed here and now."""
 
+    def fault_location(self, profile: Profile) -> str:
+        """Return where this profile's faults happen, for the message that announces them."""
+        return self.location
+
     # Which scenarios can run
 
     def why_skipped(self, profile: Profile, tags: Set[str], needs: Sequence[str], run: str) -> str:
@@ -183,6 +194,14 @@ class Platform(ABC):
     def begin_run(self, profiles: Mapping[str, Profile], scenarios: Sequence[Set[str]], run: str) -> None:  # noqa: B027
         """Do what must precede the first scenario, once all profiles are prepared."""
 
+    def stored_secrets(self, profile: Profile) -> Iterable[str]:
+        """Read the credentials that the platform holds now, to mask them in the output of a team's command."""
+        return ()
+
+    def command_environment(self, environment: Mapping[str, str]) -> Mapping[str, str]:
+        """Return the environment for a team's command, with what aims its tools at this platform."""
+        return environment
+
     def configuration(self, namespace: str, owns: Callable[[str], bool]) -> ConfigSnapshot:
         """Read the settings that must be unchanged when a fault is over, of the objects whose name `owns` accepts."""
         return {}
@@ -196,7 +215,7 @@ class Platform(ABC):
         """A line for each change that this process has made to the platform, oldest first."""
         return ()
 
-    def diagnostics(self, profile: Profile) -> list[Attachment]:
+    def diagnostics(self, profile: Profile) -> Iterable[Attachment]:
         """Collect evidence after a failure, such as the state of the instances and their logs."""
         return []
 

@@ -44,7 +44,7 @@ class FaultTarget:
 
 
 class FaultBuilder(Protocol):
-    """Builds a platform's faults, without injecting them. Each method raises Skipped if the platform lacks its fault."""
+    """Builds a platform's faults, without injecting them. A method raises Skipped if the platform lacks its fault."""
 
     def lose(self, target: FaultTarget, loss: PodLoss) -> Fault:
         """Build the fault by which the target's only instance crashes, is killed or is shut down."""

@@ -6,9 +6,10 @@ The docstring below each key appears in the reference, and in the error message 
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from difflib import get_close_matches
 from typing import TYPE_CHECKING, Annotated, Any
 
-from pydantic import BeforeValidator, Field, PrivateAttr, model_validator
+from pydantic import BeforeValidator, Field, ModelWrapValidatorHandler, PrivateAttr, model_validator
 
 from holdfast.profiles.addresses import parse_address
 from holdfast.profiles.external import External
@@ -19,11 +20,12 @@ from holdfast.profiles.section import LazySection, with_keys
 from holdfast.profiles.section import Section as Section  # systems with a section of their own build on it
 from holdfast.profiles.stop import StopCondition, require_named_conditions
 from holdfast.profiles.stores import KINDS, NO_PODS, StoreSection, is_noun, nouns_of
-from holdfast.profiles.values import Name, NamespaceName, SecretKey
+from holdfast.profiles.values import COMPOSE, KUBERNETES, REMOTE, VALIDATED_PLATFORM, Name, NamespaceName, SecretKey
 from holdfast.profiles.watch import Command, WatchLimits
 from holdfast.profiles.website import Web
 from holdfast.profiles.workload import Autoscaler, WorkloadSection
 
+_FAULT_LABEL = "holdfast.dev/faults=allowed"
 # The last part of a tag @needs.<noun>.<need> -> a phrase that describes the store that it requires.
 STORE_NEEDS = {
     "failover": "that fails over by itself",
@@ -77,10 +79,25 @@ class LocationSection(Section):
     """the only kubeconfig context in which this profile may run. By default, it runs in the selected context"""
     fingerprint: str = ""
     """the uid of the namespace `kube-system`. If it is set, holdfast refuses to inject faults on any other cluster"""
-    fault_label: str = "holdfast.dev/faults=allowed"
+    fault_label: str = _FAULT_LABEL
     """the label that a namespace must have before faults are injected there"""
     times: Times = Times()
     """timing constants of the cluster, used to derive limits from its settings"""
+
+
+class _NoCluster(LocationSection):
+    """The `cluster` of a profile that has none. Its `namespace` is the Compose project, or empty."""
+
+
+class ComposeSection(Section):
+    """The Docker Compose project of the system under test."""
+
+    project: str = Field(pattern=r"^[a-z0-9][a-z0-9_-]*$")
+    """the project's name, as `docker compose ls` lists it"""
+    files: list[str] = []
+    """the project's Compose files. By default, those with which it was started"""
+    fault_label: str = _FAULT_LABEL
+    """the label that a service must have before faults are injected there"""
 
 
 class Account(Section):
@@ -155,8 +172,11 @@ class Profile(_Stores):
     also_promises: list[str] = []
     """the ids of promises that run only on request, such as [WB-117, PG-118]. Their folders must be listed in
     `promises`"""
-    cluster: LocationSection
-    """the cluster and namespace of the system"""
+    cluster: LocationSection = Field(default_factory=lambda: _NoCluster.model_construct(namespace=""))
+    """the cluster and namespace of a system on Kubernetes. Without this key and `compose`, the profile has only
+    websites by `url` and stores by `external`"""
+    compose: ComposeSection | None = None
+    """the project of a system on Docker Compose"""
     variables: dict[str, str] = {}
     """the environment variables that this profile uses, each with its default. `${NAME}` in a value is then replaced by
     that variable"""
@@ -209,6 +229,31 @@ class Profile(_Stores):
     _home_namespace: str = PrivateAttr("")  # set by `seen_from`
     _only_store: str = PrivateAttr("")  # set by `narrow_profile`, which renames that store
 
+    @model_validator(mode="wrap")
+    @classmethod
+    def _validate_for_platform(cls, body: Any, validate: ModelWrapValidatorHandler[Profile]) -> Profile:
+        """Validate the sections by the rules of the profile's platform."""
+        if not isinstance(body, dict):
+            return validate(body)
+        platform = REMOTE
+        if "cluster" in body or get_close_matches("cluster", map(str, body.keys() - cls.model_fields.keys())):
+            platform = KUBERNETES  # a misspelt key is then the only mistake that is reported
+        elif "compose" in body:
+            platform = COMPOSE
+        if "cluster" in body and "compose" in body:
+            raise ValueError("a system runs in one place: keep either `cluster` or `compose`")
+        if platform == COMPOSE and body["compose"] is None:
+            raise ValueError("compose has no value: write `compose: {project: NAME}`")
+        token = VALIDATED_PLATFORM.set(platform)
+        try:
+            profile = validate(body)
+        finally:
+            VALIDATED_PLATFORM.reset(token)
+        if compose := profile.compose:
+            location = _NoCluster.model_construct(namespace=compose.project, fault_label=compose.fault_label)
+            profile.__dict__["cluster"] = location  # the model is frozen
+        return profile
+
     @model_validator(mode="after")
     def _validate_namespaces(self) -> Profile:
         """Require each website's application in `cluster.namespace`, and a known target for each opt-in elsewhere."""
@@ -250,6 +295,13 @@ class Profile(_Stores):
             names = ", ".join(known) or "none"
             raise ValueError(f"allow.data_loss: no store or workload is named {unknown[0]}; the profile has {names}")
         return self
+
+    @property
+    def platform(self) -> str:
+        """Where the system runs: "kubernetes", "compose", or "remote" if there are only URLs and addresses."""
+        if self.compose:
+            return COMPOSE
+        return REMOTE if isinstance(self.cluster, _NoCluster) else KUBERNETES
 
     @property
     def external_stores(self) -> Mapping[str, StoreSection]:
@@ -404,7 +456,7 @@ class Profile(_Stores):
     @property
     def title(self) -> str:
         """The profile's display name: its feature folders, or else its namespace."""
-        return " and ".join(self.promises) or self.cluster.namespace
+        return " and ".join(self.promises) or self.cluster.namespace or "the system"
 
     def unmet_need(self, need: str) -> str:
         """Return why this profile rules out a scenario tagged `@needs.<need>`, or "" if it does not."""

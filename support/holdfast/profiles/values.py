@@ -3,10 +3,16 @@
 from __future__ import annotations
 
 import re
+from contextvars import ContextVar
 from typing import Annotated
 
 from pydantic import AfterValidator
 
+KUBERNETES, COMPOSE, REMOTE = "kubernetes", "compose", "remote"
+# The platform of the profile that is being validated. Plugins' sections are validated without pydantic's context.
+VALIDATED_PLATFORM = ContextVar("validated_platform", default=KUBERNETES)
+
+_COMPOSE_NAME = re.compile(r"[\w.-]{1,253}", re.ASCII)
 _NAME = re.compile(r"[a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?")  # RFC 1123, as the API server demands it
 _KEY = re.compile(r"[-\w.]{1,253}", re.ASCII)
 _QUANTITY = re.compile(r"\+?(\d+\.?\d*|\.\d+)([KMGTPE]i|[numkMGTPE]|[eE][-+]?\d+)?")
@@ -41,8 +47,11 @@ def validate_opt_in(value: object) -> object:
 
 
 def validate_name(text: str) -> str:
-    """Validate the name of a Kubernetes object. An empty string is accepted."""
-    if text and not _NAME.fullmatch(text):
+    """Validate the name of a Kubernetes object or a Compose service. An empty string is accepted."""
+    if VALIDATED_PLATFORM.get() == COMPOSE:
+        if text and not _COMPOSE_NAME.fullmatch(text):
+            raise ValueError(f"{text[:80]!r} is not a valid Compose name: use only letters, digits, _, - and .")
+    elif text and not _NAME.fullmatch(text):
         rule = "use up to 253 lower-case letters, digits, - and ., with a letter or digit at each end"
         raise ValueError(f"{text[:80]!r} is not a valid Kubernetes name: {rule}")
     return text
@@ -63,7 +72,8 @@ def _require_non_empty(text: str) -> str:
 def _validate_secret_key(text: str) -> str:
     """Require `<secret>/<key>` or an empty string."""
     secret, _, key = text.partition("/")
-    if text and not (_NAME.fullmatch(secret) and _KEY.fullmatch(key)):
+    names = _COMPOSE_NAME if VALIDATED_PLATFORM.get() == COMPOSE else _NAME
+    if text and not (names.fullmatch(secret) and _KEY.fullmatch(key)):
         raise ValueError("the value has the wrong format")  # never repeat it: it may be the password itself
     return text
 

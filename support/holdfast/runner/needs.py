@@ -82,6 +82,7 @@ class NeedsChecker:
         """Return why one @needs tag is not met, or "" if it is."""
         name = need.name.removeprefix("needs.")
         checks: dict[str, Callable[[], str]] = {
+            "kubernetes": lambda: "",
             "nodes.2": lambda: self._why_too_few_nodes(2),
             "nodes.3": lambda: self._why_too_few_nodes(3),
             "node_power": self._why_no_node_faults,

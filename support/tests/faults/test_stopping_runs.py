@@ -32,7 +32,7 @@ def cluster(monkeypatch: pytest.MonkeyPatch) -> Iterator[FakeCluster]:
 def test_halt_stops_a_run_without_a_lease_and_deletes_load_jobs(cluster):
     for name, role in (("load-1", "load"), ("drain-1", "fault")):
         cluster.put("jobs", {"metadata": {"name": name, "labels": {"holdfast.dev/role": role}}}, "holdfast")
-    suite = Suite(*[MagicMock()] * 5, Lazy(MagicMock()), Lazy(MagicMock()))
+    suite = Suite(*[MagicMock()] * 4, Lazy(MagicMock()), Lazy(MagicMock()))
     suite.check_lease()
 
     lines = stop_all_runs(cluster.as_cluster())

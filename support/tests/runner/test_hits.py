@@ -46,6 +46,7 @@ from support.tests.discovery import arrangements as made
 from support.tests.discovery.arrangements import NS
 from support.tests.discovery.test_check import DATABASE, databases
 from support.tests.fakes.api_fake import FakeApi
+from support.tests.fakes.platforms import on_cluster
 
 FOLDERS = ["postgres", "redis", "web", "database"]
 MAILS = {
@@ -70,7 +71,7 @@ POWER: Any = mock.Mock()
 def world_of(api: FakeApi, profile: Profile, subject: str, *, powered: bool = True) -> World:
     unused: Any = None
     platform: Any = mock.Mock() if powered else ExistingProvider([], "")
-    suite = Suite(settings_from(), profile, api.cluster(), platform, Limits(), unused, unused)
+    suite = Suite(settings_from(), profile, on_cluster(api.cluster(), platform), Limits(), unused, unused)
     world = World(suite, "test", subject, tags=frozenset({"disruptive"}))
     world.installation = installation_for(world)
     return world

@@ -82,7 +82,7 @@ def _prolong(world: World, traffic: Traffic) -> _LongTraffic:
     run.relay_through(start_relay)
     site = _site_of(traffic)
     system = world.installation
-    handover = Handover(relays[0], run.plan, system.observer, system.cluster, IngressRoute.of(site) if site else None)
+    handover = Handover(relays[0], run.plan, system.observer, IngressRoute.of(site) if site else None)
     if not traffic.specification.consumers:  # a second consumer would take the first one's messages
         handover.start()
     if isinstance(traffic, JourneyTraffic):

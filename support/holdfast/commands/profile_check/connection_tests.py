@@ -29,6 +29,7 @@ from holdfast.journeys.site_settings import list_upload_paths, read_upload_as_ba
 from holdfast.kube import ApiError, Cluster
 from holdfast.observer import agents
 from holdfast.observer.clients.sql import SqlError
+from holdfast.observer.in_cluster import ClusterObserver
 from holdfast.observer.install import NAMESPACE, NotInstalled
 from holdfast.observer.observer import Observer, ObserverError, RespError
 from holdfast.profiles import Profile, sentences
@@ -38,6 +39,7 @@ from holdfast.profiles.model import Account
 from holdfast.profiles.website import Web
 from holdfast.runner.cluster_setup import resolve_pod_source
 from holdfast.runner.installations import installation_for
+from holdfast.runner.kubernetes_platform import KubernetesPlatform
 from holdfast.scenario.guards.safety import MEMBER_QUERY_TIMEOUT_S
 from holdfast.scenario.guards.stop_conditions import StopConditions
 from holdfast.scenario.suite import FaultSession, Lazy, Suite
@@ -82,7 +84,7 @@ def try_install_observer(cluster: Cluster, platform: ClusterProvider, profile: P
     This waits only while a node is actually starting the observer's pod.
     """
     try:
-        observer = Observer(cluster, "check", [complete_from_cluster(profile, cluster)])
+        observer = ClusterObserver(cluster, "check", [complete_from_cluster(profile, cluster)])
         source = resolve_pod_source([profile], platform, cluster)
         observer.ensure(source, Limits().scaled(settings_from().patience).observer_ready, hasty=True)
         observer.ask_dns("localhost")
@@ -143,7 +145,14 @@ def _with_stores_and_websites(
     if reason:
         return replace(checked, connection_lines=[f"Passwords, ports and pages were not tested: {reason}."])
     assert isinstance(observer, Observer)
-    suite = Suite(settings_from(), profile, cluster, platform, Limits(), Lazy(lambda: observer), Lazy(reject_faults))
+    suite = Suite(
+        settings_from(),
+        profile,
+        KubernetesPlatform(cluster, platform),
+        Limits(),
+        Lazy(lambda: observer),
+        Lazy(reject_faults),
+    )
     facts = _StoreFacts(checked.namespace_objects, dict(checked.findings))
     reachable = [name for name in entry_names if name not in checked.unreachable]
     with ThreadPoolExecutor(_MAX_THREADS) as pool:

@@ -26,7 +26,8 @@ from holdfast.kube.locality import is_in_cluster
 from holdfast.kube.lookups import stored_certificates, stored_text
 from holdfast.observer.agent.failure import NetworkFailure
 from holdfast.observer.agent.reading import text_contains
-from holdfast.observer.observer import AgentClient, HttpAnswer, Observer
+from holdfast.observer.agent_client import Agent
+from holdfast.observer.observer import HttpAnswer, Observer
 from holdfast.profiles import Profile
 from holdfast.profiles.stop import StopCondition
 from holdfast.scenario.platform.authority import contains_credentials
@@ -70,7 +71,7 @@ class StopConditions:
         self._cluster = cluster
         self._observer = observer
         self._timeout_s = answer_s
-        self._agents: Sequence[AgentClient] = ()  # the one that responded most recently comes first
+        self._agents: Sequence[Agent] = ()  # the one that responded most recently comes first
         self._requests: dict[str, dict[str, Any]] = {}
 
     def prepare(self) -> TrippedCondition | None:
@@ -102,7 +103,7 @@ class StopConditions:
     def _prepare_requests(self) -> list[ConditionReading]:
         """Build and cache the HTTP request for each stop condition. Return an error result for each that failed."""
         failures = []
-        agents: Sequence[AgentClient] = ()
+        agents: Sequence[Agent] = ()
         for name, condition in self._conditions.items():
             try:
                 agents = agents or self._observer().agents()
@@ -137,11 +138,11 @@ class StopConditions:
         Several observers may be used, because the fault may have cut one off. The observer enforces the request's
         timeout. If an observer itself is unreachable, that says nothing about the URL, so retry while there is time.
         """
-        results: queue.SimpleQueue[tuple[AgentClient, HttpAnswer | Exception]] = queue.SimpleQueue()
+        results: queue.SimpleQueue[tuple[Agent, HttpAnswer | Exception]] = queue.SimpleQueue()
         responded = threading.Event()
         deadline = Deadline(self._timeout_s + _HEDGE_S + self._cluster.travel_s)
 
-        def send_from(agent: AgentClient) -> None:
+        def send_from(agent: Agent) -> None:
             while True:
                 try:
                     results.put((agent, agent.http(request, self._timeout_s)))
@@ -237,7 +238,7 @@ class StopConditions:
         return "\n".join(certificates)
 
 
-def _spread_sample(agents: list[AgentClient], count: int) -> list[AgentClient]:
+def _spread_sample(agents: Sequence[Agent], count: int) -> Sequence[Agent]:
     """Return up to `count` agents from evenly spaced positions of the list."""
     stride = max(1, math.ceil(len(agents) / count))
     return agents[::stride]

@@ -12,9 +12,9 @@ from holdfast.kube.endpoints import routed_slices
 from holdfast.kube.lookups import find
 from holdfast.kube.references import reference_to
 from holdfast.observer.observer import Observer
+from holdfast.platforms.instances import InstanceReader, Pod
 from holdfast.profiles import Profile
 from holdfast.profiles.stores import Server
-from holdfast.scenario.platform.workloads import Pod, WorkloadReader
 
 
 @dataclass(frozen=True, slots=True)
@@ -87,7 +87,7 @@ class ServiceState:
 class ServiceReader:
     """Reads the Services of the profile with their endpoints."""
 
-    def __init__(self, cluster: Cluster, profile: Profile, parts: WorkloadReader) -> None:
+    def __init__(self, cluster: Cluster, profile: Profile, parts: InstanceReader) -> None:
         self._cluster = cluster
         self._profile = profile
         self._parts = parts

@@ -36,6 +36,7 @@ from holdfast.profiles.systems import systems_in
 from holdfast.runner.dry_runs import DryRuns
 from holdfast.runner.feature_targets import FeatureTarget, substitute_store
 from holdfast.runner.installations import installation_for
+from holdfast.runner.kubernetes_platform import KubernetesPlatform
 from holdfast.runner.tags import promise_ids
 from holdfast.scenario.injection.hits import NODE_TARGETS, Hit, Whom
 from holdfast.scenario.suite import Lazy, Suite
@@ -85,7 +86,14 @@ def add_fault_list(
     entries = sorted(by_entry, key=bool)  # a team's own scenarios are never among those that are left out
     listed, omitted = (entries, []) if full else (entries[:_MAX_ENTRIES], entries[_MAX_ENTRIES:])
     get_observer = (lambda: observer) if isinstance(observer, Observer) else _raise_unavailable
-    suite = Suite(settings_from(), profile, cluster, platform, Limits(), Lazy(get_observer), Lazy(_raise_unavailable))
+    suite = Suite(
+        settings_from(),
+        profile,
+        KubernetesPlatform(cluster, platform),
+        Limits(),
+        Lazy(get_observer),
+        Lazy(_raise_unavailable),
+    )
     with vocabulary.temporary_scope(scope_of(profile)):
         plans = {entry: _plan_faults(suite, entry, by_entry[entry], checked.findings) for entry in listed}
     lines = ["Faults, with longest duration, mechanism and targets (a run rejects any fault that exceeds these):"]
