@@ -176,7 +176,7 @@ class WorkloadSection(Section):
             raise ValueError(
                 f"{', '.join(keys) or 'an operator'} is for Kubernetes: with `compose`, name its `service`"
             )
-        if not self.services:
+        if not self.names:
             raise ValueError("name its Compose service with the key `service`")
 
     @property
@@ -209,8 +209,9 @@ class WorkloadSection(Section):
         """The names of the entry's Deployments, StatefulSets or other pod owners, or of its Compose services."""
         if self.operated:
             return [self.operated.name]
-        if self.is_compose_service:
-            return list(self.services)
+        if self.is_compose_service:  # not from `services`, whose default in a store depends on the name
+            texts = [self.service] if isinstance(self.service, str) else self.service
+            return [text.partition(":")[0] for text in texts if text]
         names = self.deployment or self.statefulset or self.daemonset or self.owner.partition("/")[2].split(",")
         return [names] if isinstance(names, str) else names
 
