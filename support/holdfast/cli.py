@@ -149,6 +149,18 @@ def _discover_profile(namespace: str, echo: Callable[[str], object], draft_file:
     return discovery.profile()
 
 
+def _draft_compose_profile(files: list[str]) -> str:
+    """Read a Compose project, print what it contains, and return a generated profile as YAML."""
+    from holdfast.discovery.compose.draft import draft_profile
+    from holdfast.discovery.compose.services import read_project
+    from holdfast.platforms.compose.docker import Docker
+
+    draft = draft_profile(read_project(Docker(), files))
+    for line in draft.lines():
+        print(line)
+    return draft.profile()
+
+
 def _discover(options: argparse.Namespace) -> int:
     """Run `holdfast discover`, which generates a profile from a namespace."""
     from holdfast.discovery import discover
@@ -176,6 +188,8 @@ def _init(options: argparse.Namespace) -> int:
     first_summary: list[str] = []
     echo = first_summary.append if options.har or options.curl else print
     discover_profile = partial(_discover_profile, options.namespace, echo) if options.namespace else None
+    if options.compose:
+        discover_profile = partial(_draft_compose_profile, options.compose)
     lines = list(init(discover_profile, options.openapi, har=options.har, curl=options.curl, with_editors=True))
     if first_summary:
         updated_summary: list[str] = []
@@ -348,7 +362,11 @@ def _parser() -> argparse.ArgumentParser:
     init = command(
         "init", "create holdfast.yaml, features/, steps/ and behave's settings here, keeping existing files", _init
     )
-    init.add_argument("-n", "--namespace", help="discover the profile from this namespace (default: write a template)")
+    place = init.add_mutually_exclusive_group()
+    place.add_argument("-n", "--namespace", help="discover the profile from this namespace (default: write a template)")
+    place.add_argument(
+        "--compose", metavar="FILE", action="append", help="draft the profile from this Compose file; may be repeated"
+    )
     source = init.add_mutually_exclusive_group()
     source.add_argument("--openapi", metavar="FILE", help="draft a website's actions from this OpenAPI or Swagger file")
     source.add_argument("--har", metavar="FILE", help="draft actions and a journey from this browser recording")
