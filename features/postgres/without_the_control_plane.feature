@@ -7,7 +7,7 @@ Feature: A database that cannot reach Kubernetes
 
   Rule: A database keeps working when all its servers lose access to the Kubernetes API
 
-    @PG-118 @disruptive @needs.node_agent @needs.destructive @id.25
+    @PG-118 @disruptive @needs.kubernetes @needs.node_agent @needs.destructive @id.25
     Scenario: The database keeps accepting writes while it cannot reach the Kubernetes API
       Given data is being saved in the database all the time
       When every database loses access to the Kubernetes API for 60 seconds

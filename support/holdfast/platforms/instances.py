@@ -3,15 +3,16 @@
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
-from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
+from collections.abc import Collection, Mapping, Sequence
+from dataclasses import dataclass, field
 from datetime import datetime
+from enum import Enum, auto
 
 from holdfast.base.errors import Skipped
 from holdfast.base.explanation import Complaint
 from holdfast.findings import rules
 from holdfast.findings.finding import Finding
-from holdfast.kube import Json
+from holdfast.kube import Json, NotFound
 from holdfast.kube.references import reference_to
 from holdfast.profiles import Profile
 
@@ -33,6 +34,13 @@ class Pod:
     last_end: str = ""  # how a container ended before its last restart; empty if none has
     ready_since: str = ""  # a Kubernetes timestamp; empty if it is not ready
     namespace: str = ""
+    started: str = ""  # when it last started, on a platform that replaces an instance by starting it again
+    other_hosts: Collection[str] = ()  # further names and IP addresses by which its peers may know it
+
+    @property
+    def life(self) -> str:
+        """An id that differs between an instance and its replacement."""
+        return self.uid + self.started
 
     def name_from(self, namespace: str) -> str:
         """Return the pod's name if it is in this namespace, and otherwise <its namespace>/<name>."""
@@ -42,6 +50,40 @@ class Pod:
         if self.ready:
             return f"{self.name} (ready)"
         return f"{self.name} ({self.problem or 'not ready'})"
+
+
+class Storage(Enum):
+    """What is mounted at a path."""
+
+    TEMPORARY = auto()  # it is lost with the instance
+    UNCLAIMED = auto()  # it outlives the instance, but a replacement may not get it, as with a hostPath
+    PERSISTENT = auto()  # a PersistentVolumeClaim, or on Docker a volume or a folder of the host
+
+
+@dataclass(frozen=True, slots=True)
+class InstanceSpec:
+    """How the main container of an instance is set up."""
+
+    variables: Mapping[str, str] = field(repr=False)  # those whose value is given literally
+    mounts: Mapping[str, Storage]  # by path, without a trailing slash
+    memory_limit: int  # in bytes; 0 if there is none
+    cpu_limit: float  # in cores; 0 if there is none
+    ports: Collection[int]
+    has_readiness_check: bool
+
+    def mount_of(self, folder: str) -> str | None:
+        """Return the path of the mount that holds a folder, or None if it is in the container's own file system."""
+        return max((path for path in self.mounts if f"{folder}/".startswith(f"{path}/")), key=len, default=None)
+
+    def storage_of(self, folder: str) -> Storage:
+        """Return what holds a folder."""
+        mount = self.mount_of(folder)
+        return Storage.TEMPORARY if mount is None else self.mounts[mount]
+
+    def outlasts(self, folder: str = "") -> bool:
+        """Return whether a folder outlives the instance. Without a folder, any mount that does counts."""
+        kinds = [self.storage_of(folder)] if folder else self.mounts.values()
+        return any(kind is not Storage.TEMPORARY for kind in kinds)
 
 
 @dataclass(frozen=True, slots=True)
@@ -114,6 +156,17 @@ class InstanceReader(ABC):
     def states(self) -> list[WorkloadState]:
         """Read the state of every workload in the profile."""
         return [self.state(name) for name in self._profile.entries]
+
+    def specs(self, word: str) -> Mapping[str, InstanceSpec]:
+        """Return the set-up of each instance of a workload, by the instance's name."""
+        del word
+        return {}
+
+    def spec(self, word: str, pod: Pod) -> InstanceSpec:
+        """Return the set-up of one instance of a workload. Raise NotFound if it is gone."""
+        if spec := self.specs(word).get(pod.name):
+            return spec
+        raise NotFound(404, "NotFound", f"{pod.name} is gone")
 
     def pod_objects(self, word: str) -> list[Json]:
         """Return a workload's Pod API objects. Raise Skipped on any platform but Kubernetes."""

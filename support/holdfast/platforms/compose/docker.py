@@ -2,34 +2,41 @@
 
 from __future__ import annotations
 
+import contextlib
 import json
 import os
 import socket
 import subprocess
 import threading
 import weakref
+from collections.abc import Iterator, Mapping
 from http.client import HTTPConnection, HTTPException
 from typing import Any
 from urllib.parse import urlencode
 
-from holdfast.base.errors import ExitCode, Refusal, Unknown
+from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.limits import api_timeout_s, extend_timeout
-from holdfast.base.waiting import ClusterConnectionError
+from holdfast.kube.errors import ApiError, NotFound, Unreachable
 from holdfast.programs.commands import CommandFailed, run
 
 _COMMAND_S = 60.0
 _NOT_INSTALLED = 127
 
 
-class DockerError(Unknown):
+class DockerError(ApiError):
     """A call to Docker has failed. This says nothing about the system under test."""
 
+    def __init__(self, message: str, status: int = 0) -> None:
+        super().__init__(0, message, "")
+        self.status = status
+        self.refusal = Refusal(f"{message.rstrip('.')}.", "Check Docker with `docker version`.", ExitCode.NO_PLATFORM)
 
-class NoSuchObject(DockerError):
+
+class NoSuchObject(DockerError, NotFound):
     """The container, image, network or volume does not exist."""
 
 
-class DockerUnreachable(DockerError, ClusterConnectionError):
+class DockerUnreachable(DockerError, Unreachable):
     """The daemon has not responded. The call may or may not have taken effect."""
 
 
@@ -59,12 +66,31 @@ class Docker:
 
         Use it to poll: a request on the open connection takes a millisecond, and starting the client takes fifty.
         """
-        encoded = {name: value if isinstance(value, str) else json.dumps(value) for name, value in query.items()}
-        status, body = self._request(f"/{path}?{urlencode(encoded)}")
+        return json.loads(self.download(path, **query))
+
+    def download(self, path: str, /, **query: Any) -> bytes:
+        """Return the body at a path of the Engine API. Raises DockerError."""
+        status, body = self._request(_target(path, query))
         if status >= 300:
             error = NoSuchObject if status == 404 else DockerError
-            raise error(f"Docker answered {status} for {path}: {body.decode(errors='replace').strip()}")
-        return json.loads(body)
+            raise error(f"Docker answered {status} for {path}: {body.decode(errors='replace').strip()}", status)
+        return body
+
+    def stream(self, path: str, **query: Any) -> Iterator[Any]:
+        """Subscribe to an endless response, such as "events". Its items end if the daemon does. Raises DockerError."""
+        try:
+            connection = _Connection()
+            connection.request("GET", _target(path, query))
+            response = connection.getresponse()
+        except (OSError, HTTPException) as error:
+            raise DockerUnreachable(f"Docker does not respond ({error})") from error
+        connection.sock.settimeout(None)
+
+        def items() -> Iterator[Any]:
+            with contextlib.closing(connection), contextlib.suppress(OSError, HTTPException):
+                yield from map(json.loads, response)
+
+        return items()
 
     def require_daemon(self) -> str:
         """Return the daemon's version. Raises Refusal, with the remedy, if it cannot be used."""
@@ -85,8 +111,7 @@ class Docker:
             response = connection.getresponse()
             body = response.read()
         except (OSError, HTTPException) as error:
-            remedy = "Check it with `docker version`."
-            raise DockerUnreachable(f"Docker does not respond ({error or type(error).__name__}). {remedy}") from error
+            raise DockerUnreachable(f"Docker does not respond ({error})") from error
         with self._lock:
             self._idle.append(connection)
         return response.status, body
@@ -103,8 +128,8 @@ class _Connection(HTTPConnection):
         with theirs:
             self._client = subprocess.Popen(
                 ["docker", "system", "dial-stdio"],
-                stdin=theirs,
-                stdout=theirs,
+                stdin=theirs.fileno(),
+                stdout=theirs.fileno(),
                 stderr=subprocess.DEVNULL,
                 start_new_session=True,  # clean-ups need it after Ctrl-C
             )
@@ -115,6 +140,11 @@ class _Connection(HTTPConnection):
     @property
     def is_open(self) -> bool:
         return self.sock is not None and self._client.poll() is None
+
+
+def _target(path: str, query: Mapping[str, Any]) -> str:
+    encoded = {name: value if isinstance(value, str) else json.dumps(value) for name, value in query.items()}
+    return f"/{path}?{urlencode(encoded)}"
 
 
 def _hang_up(connection: socket.socket, client: subprocess.Popen[bytes], owner: int) -> None:

@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 import contextlib
+import threading
 from collections.abc import Mapping
 from dataclasses import dataclass
-from datetime import datetime
+from datetime import UTC, datetime
 from typing import Any
 
 from holdfast.platforms.compose.docker import Docker, NoSuchObject
@@ -108,6 +109,8 @@ class Project:
     def __init__(self, docker: Docker, name: str) -> None:
         self.docker = docker
         self.name = name
+        self._healthy_at: dict[str, datetime] = {}
+        self._networks: dict[str, Mapping[str, Any]] = {}
 
     def containers(self, service: str = "") -> list[Container]:
         """Return the containers of one service or of all, by name. Stopped ones count, and one-off ones do not."""
@@ -135,6 +138,50 @@ class Project:
             with contextlib.suppress(NoSuchObject):
                 return self._inspect(other)
         return container
+
+    def network(self, name: str) -> Mapping[str, Any]:
+        """Return what `docker network inspect` printed when it was first asked, or {} if there is no such network."""
+        if name not in self._networks:
+            with contextlib.suppress(NoSuchObject):
+                self._networks[name] = self.docker.get(f"networks/{name}")
+        return self._networks.get(name, {})
+
+    def is_in_memory(self, mount: Mapping[str, Any]) -> bool:
+        """Return whether one of a container's `mounts` is a tmpfs, which a named volume can be too."""
+        if mount["Type"] == "volume":
+            return (self.docker.get(f"volumes/{mount['Name']}").get("Options") or {}).get("type") == "tmpfs"
+        return bool(mount["Type"] == "tmpfs")
+
+    def follow_health(self) -> None:
+        """From now on, note when each container becomes healthy. Docker itself keeps no record of that."""
+        filters = {"label": [f"{PROJECT_LABEL}={self.name}"], "event": ["health_status"]}
+        events = self.docker.stream("events", filters=filters)
+
+        def note_events() -> None:
+            for event in events:
+                if event["Action"] == "health_status: healthy":
+                    self._healthy_at[event["Actor"]["ID"]] = datetime.fromtimestamp(event["timeNano"] / 1e9, UTC)
+
+        threading.Thread(target=note_events, name="container health", daemon=True).start()
+
+    def ready_since(self, container: Container) -> datetime:
+        """Return when a ready container became so, or its start if that was before `follow_health`."""
+        return max(container.started_at, self._healthy_at.get(container.id, container.started_at))
+
+    def logs(
+        self,
+        container_id: str,
+        *,
+        since: datetime | None = None,
+        until: datetime | None = None,
+        tail: int | None = None,
+        timestamps: bool = False,
+    ) -> str:
+        """Return what a container has printed on both streams, in order. The log goes on across its restarts."""
+        options = [f"--{name}={time.isoformat()}" for name, time in (("since", since), ("until", until)) if time]
+        result = self.docker.run("logs", "--timestamps", f"--tail={tail or 'all'}", *options, container_id)
+        lines = sorted(filter(None, f"{result.stdout}\n{result.stderr}".split("\n")), key=lambda line: line[:30])
+        return "".join(f"{line if timestamps else line.partition(' ')[2]}\n" for line in lines)
 
     def _inspect(self, name_or_id: str) -> Container:
         return Container(self.docker.get(f"containers/{name_or_id}/json"))

@@ -7,15 +7,18 @@ from datetime import datetime
 
 from holdfast.faults import history
 from holdfast.kube import Cluster, Json, NotFound
+from holdfast.kube.quantities import amount
 from holdfast.kube.workloads import (
+    claims_of,
     crash_looping,
     desired_pod_count,
+    durable_volumes,
     list_owned_pods,
     objects_of,
     replica_sets,
     why_not_started,
 )
-from holdfast.platforms.instances import InstanceReader, Pod, WorkloadState
+from holdfast.platforms.instances import InstanceReader, InstanceSpec, Pod, Storage, WorkloadState
 from holdfast.profiles import Profile
 from holdfast.profiles.workload import WorkloadSection
 
@@ -36,6 +39,14 @@ class WorkloadReader(InstanceReader):
         """Return a workload's pods, including terminating ones. `word` is its name in the profile."""
         namespace = self._profile.namespace_of(word)
         return [replace(self._read_pod(body), namespace=namespace) for body in self.pod_objects(word)]
+
+    def specs(self, word: str) -> dict[str, InstanceSpec]:
+        container = self._profile.entry(word).container
+        return {body["metadata"]["name"]: read_spec(body, container) for body in self.pod_objects(word)}
+
+    def spec(self, word: str, pod: Pod) -> InstanceSpec:
+        body = self._cluster.get("pods", pod.name, self._profile.namespace_of(word))
+        return read_spec(body, self._profile.entry(word).container)
 
     def objects(self, word: str) -> list[Json]:
         """Return the Deployments, StatefulSets or similar objects of the workload that the profile calls `word`.
@@ -177,3 +188,24 @@ def _last_termination(body: Json) -> str:
             description += f", at {terminated['finishedAt']}"
         return description
     return ""
+
+
+def read_spec(body: Json, container: str) -> InstanceSpec:
+    """Read the set-up of a pod's container with this name, or else of its first."""
+    containers = body["spec"].get("containers") or [{"name": container}]
+    main = next((each for each in containers if each["name"] == container), containers[0])
+    storage = dict.fromkeys(durable_volumes(body), Storage.UNCLAIMED) | dict.fromkeys(
+        claims_of(body), Storage.PERSISTENT
+    )
+    limits = body["spec"].get("resources", {}).get("limits", {}) | main.get("resources", {}).get("limits", {})
+    return InstanceSpec(
+        variables={variable["name"]: variable["value"] for variable in main.get("env", []) if "value" in variable},
+        mounts={
+            mount["mountPath"].rstrip("/"): storage.get(mount["name"], Storage.TEMPORARY)
+            for mount in main.get("volumeMounts", [])
+        },
+        memory_limit=int(amount(limits.get("memory", 0))),
+        cpu_limit=float(amount(limits.get("cpu", 0))),
+        ports={port["containerPort"] for port in main.get("ports", [])},
+        has_readiness_check="readinessProbe" in main,
+    )

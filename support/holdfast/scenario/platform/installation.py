@@ -35,7 +35,7 @@ from holdfast.profiles.subject import narrow_profile
 from holdfast.scenario.cleanup.left_data import ScenarioLeftovers
 from holdfast.scenario.inspections.refusals import KUBERNETES_REJECTIONS, RejectionReason
 from holdfast.scenario.platform.authority import WebsiteTrust
-from holdfast.scenario.platform.services import ServiceReader
+from holdfast.scenario.platform.services import NamedServices, ServiceReader
 from holdfast.scenario.platform.store_workload import StoreWorkload, workload_class_for
 from holdfast.scenario.platform.workloads import Pod, Workload
 from holdfast.scenario.suite import Component, ScenarioScope
@@ -121,8 +121,10 @@ class Installation:
         return self.platform.instances(self.profile)
 
     @cached_property
-    def service_reader(self) -> ServiceReader:
+    def service_reader(self) -> ServiceReader | NamedServices:
         """The reader of the profile's Services."""
+        if self.platform.why_not_kubernetes:
+            return NamedServices(self.profile, self.parts)
         return ServiceReader(self.cluster, self.profile, self.parts)
 
     @cached_property

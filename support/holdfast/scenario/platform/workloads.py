@@ -25,7 +25,7 @@ from holdfast.observer.observer import Observer
 from holdfast.platforms.base import Platform
 from holdfast.platforms.faults import FaultTarget
 from holdfast.platforms.faults import PodLoss as PodLoss
-from holdfast.platforms.instances import InstanceReader
+from holdfast.platforms.instances import InstanceReader, InstanceSpec
 from holdfast.platforms.instances import Pod as Pod
 from holdfast.platforms.instances import WorkloadState as WorkloadState
 from holdfast.platforms.kubernetes.faults import only_namespace as only_namespace
@@ -106,6 +106,14 @@ class Workload:
     def place(self, pod: Pod) -> ContainerRef:
         """Return the workload's container in this pod."""
         return ContainerRef(self.system.namespace, pod.name, self.entry.container, self.entry.port)
+
+    def host_of(self, service: str) -> str:
+        """Return the DNS name by which the observer reaches a service beside this workload."""
+        return self.system.platform.host_of(self.system.namespace, service)
+
+    def spec_of(self, pod: Pod) -> InstanceSpec:
+        """Return the variables, mounts and limits of the workload's container in this pod."""
+        return self.system.parts.spec(self.name, pod)
 
     def pods(self) -> list[Pod]:
         """Return the workload's pods, including those that are terminating."""

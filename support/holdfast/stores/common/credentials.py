@@ -70,6 +70,8 @@ def require_hosts_in_cluster(workload: Workload, tls: ClientTls | None, hosts: I
     pod_ips = {pod.ip for pod in workload.pods()}
 
     def is_inside(host: str) -> bool:
+        if system.platform.why_not_kubernetes:
+            return host in pod_ips or any(host in pod.other_hosts for pod in workload.pods())
         return host in pod_ips or is_in_cluster(system.cluster, host, [system.namespace], system.observer.ask_dns)
 
     for host in hosts:
@@ -100,7 +102,10 @@ def _sends_credentials_outside(workload: Workload) -> bool:
 
 def _environment_of(workload: Workload) -> dict[str, str]:
     """Return the variables of the server's container in the workload's first pod."""
-    pods = workload.system.parts.pod_objects(workload.name)
+    system = workload.system
+    if system.platform.why_not_kubernetes:
+        return dict(system.platform.settings(system.namespace, workload.entry.name))
+    pods = system.parts.pod_objects(workload.name)
     if pods:
         for container in pods[0]["spec"]["containers"]:
             if container["name"] == workload.entry.container:

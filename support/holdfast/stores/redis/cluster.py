@@ -156,7 +156,7 @@ class Redis(RespWorkload, Store, EstimatesTakeover, RemovesTestData):
                 return "", [f"the Service {endpoint.name} also routes to {names}; {remedy}"]
             return selected[0].pod.name if selected else "", []
         try:
-            run_id = self.run_id_at(f"{endpoint.name}.{self.system.namespace}", endpoint.port)
+            run_id = self.run_id_at(self.host_of(endpoint.name), endpoint.port)
         except (ObserverError, RespError) as error:
             if is_cluster_connection_error(error):
                 raise

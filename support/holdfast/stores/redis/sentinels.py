@@ -182,7 +182,7 @@ class Sentinels(RespWorkload):
     def _was_reset(self, pod: Pod) -> bool:
         """Return whether the Sentinel's recent log shows a SENTINEL RESET, with no replica discovered since."""
         try:
-            log = self.system.cluster.logs(self.system.namespace, pod.name, self.entry.container, tail=_LOG_LINES)
+            log = self.system.platform.logs(self.system.namespace, pod.name, self.entry.container, tail=_LOG_LINES)
         except ApiError:
             return False
         _, reset, since = log.rpartition(f"+reset-master master {self.master} ")
