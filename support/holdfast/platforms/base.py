@@ -16,6 +16,7 @@ from holdfast.clusters.base import NodeFaults
 from holdfast.facts.attach import Attachment
 from holdfast.faults.stop import StopMonitor
 from holdfast.kube import Cluster
+from holdfast.kube.clock import precise_timestamp
 from holdfast.kube.execution import ExecResult
 from holdfast.observer.observer import Observer
 from holdfast.platforms.faults import FaultBuilder, FaultSession
@@ -137,6 +138,10 @@ class Platform(ABC):
     def now(self) -> datetime:
         """Return the time on the clock of the platform's own timestamps."""
         return datetime.now(UTC)
+
+    def timestamp(self) -> float:
+        """Return `now` as Unix time. It has fractions of a second if this machine's clock agrees with it."""
+        return precise_timestamp(self.now())
 
     # The observer and faults
 

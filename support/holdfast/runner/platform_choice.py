@@ -11,10 +11,11 @@ from typing import cast
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.paths import cache_dir, state_dir
 from holdfast.base.progress import ProgressReporter
-from holdfast.clusters import choice
+from holdfast.clusters import choice, lab
 from holdfast.clusters.choice import REASON_VARIABLE, ClusterChoice
 from holdfast.platforms.base import Platform
 from holdfast.profiles import Profile, load_profile, profile_names
+from holdfast.profiles.examples import wants_compose
 from holdfast.profiles.values import COMPOSE, KUBERNETES, REMOTE
 from holdfast.runner.run_hooks import RunHooks, RunRequest, hooks_for
 
@@ -116,15 +117,27 @@ class KubernetesChoice(PlatformChoice):
         return str(self._cluster)
 
 
+class ExamplesOnCompose(PlatformChoice):
+    """A run with HOLDFAST_PLATFORM=compose. `holdfast test` starts the examples that it needs."""
+
+    def prepared(self, request: RunRequest, steps: ProgressReporter) -> AbstractContextManager[None]:
+        self.require_response()
+        prepare = resolve_name(lab.installed().prepare_on_compose)
+        return cast(AbstractContextManager[None], prepare(self.profiles.values(), request, steps))
+
+
 def choose_platform() -> PlatformChoice:
     """Choose the platform that the profiles name, or Kubernetes if there is no profile. Raises Refusal."""
-    profiles = {name: load_profile(name) for name in profile_names()}
+    names = profile_names() or (lab.installed().examples_on_compose() if wants_compose() else [])
+    profiles = {name: load_profile(name) for name in names}
     kinds = sorted({profile.platform for profile in profiles.values()})
     if len(kinds) > 1:
         problem = f"The profiles are for different platforms ({', '.join(kinds)})."
         raise Refusal(problem, "Test one platform after the other.", ExitCode.USAGE)
     if kinds in ([], [KUBERNETES]):
         return KubernetesChoice(choice.choose_cluster())
+    if kinds == [COMPOSE] and wants_compose() and lab.installed().prepare_on_compose:
+        return ExamplesOnCompose(COMPOSE, profiles)
     return PlatformChoice(kinds[0], profiles)
 
 

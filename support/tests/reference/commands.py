@@ -101,7 +101,7 @@ VARIABLES = {
     "HOLDFAST_PLATFORM": "The kind of cluster. `kind`, `k3d` and `embedded` choose one that holdfast creates. "
     "`existing` never chooses one of those. `auto` means the one that holdfast has created, else `kind` if a Docker "
     "Engine is installed, else `embedded`; with `HOLDFAST_KUBECONFIG`, it means `existing`. Without this variable, "
-    "`holdfast up` chooses as for `auto`.",
+    "`holdfast up` chooses as for `auto`. `compose` runs the examples on Docker Compose, without a cluster.",
     "HOLDFAST_NODE_IMAGE": "The node image of a new [kind or k3d cluster](../guides/use-k3d-or-kind.md), and with it "
     "the Kubernetes version, such as `kindest/node:v1.34.3`.",
     "HOLDFAST_POD_SUBNET": "The IPv4 subnet for the pods of a new kind or k3d cluster.",

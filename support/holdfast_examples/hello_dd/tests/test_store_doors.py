@@ -187,7 +187,7 @@ def test_a_disabled_capability_skips_even_an_untagged_scenario(
 def test_a_request_id_is_found_in_logs_of_any_format() -> None:
     logs = {"gateway": "GET / r1", STOCK: '{"id": "r1"}', PRICE: "GET / r2"}
     system = fake(profile=PUBLISHED, namespace="", parts=fake(ready_pods=lambda part: [fake(name=part)]))
-    system.cluster = fake(logs=lambda _, pod, *__, **___: logs[pod])
+    system.platform = fake(logs=lambda _, pod, *__, **___: logs[pod])
     world = fake(installation=system, things=fake(latest=lambda _: fake(answers=[fake(sent_id="r1")])))
     assert request_numbers._not_logged(world) == ["1 of 1 requests are not in the log of the price service"]
 

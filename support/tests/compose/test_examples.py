@@ -1,0 +1,93 @@
+"""The example systems on Docker Compose, run as a user runs them. `.ci/run compose-examples` takes them whole."""
+
+import os
+import re
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+from holdfast.base.errors import ExitCode
+from holdfast.base.paths import shipped_dir
+from support.tests.compose.projects import docker
+
+PROJECT_LABEL = "label=com.docker.compose.project=examples-hello-dd"
+WHOLE = pytest.mark.whole(part="compose-examples")
+
+
+@pytest.fixture(scope="module")
+def run(docker_host, tmp_path_factory):
+    """Runs `holdfast` or `behave` with a state folder of its own, and removes the examples afterwards."""
+    folder = tmp_path_factory.mktemp("examples")
+    variables = {"HOLDFAST_PLATFORM": "compose", "HOLDFAST_STATE": str(folder / "state")}
+
+    def run_program(program, *arguments, code=0, **more_variables):
+        command = [Path(sys.executable).with_name(program), *arguments]
+        environment = os.environ | variables | more_variables
+        result = subprocess.run(command, cwd=shipped_dir(), env=environment, capture_output=True, text=True)
+        assert result.returncode == code, result.stdout[-8000:] + result.stderr[-2000:]
+        return result.stdout + result.stderr
+
+    yield run_program
+    run_program("holdfast", "down")
+
+
+def objects_of_the_store():
+    listings = (("ps", "--all"), ("volume", "ls"), ("network", "ls"))
+    return [name for listing in listings for name in docker(*listing, "--quiet", "--filter", PROJECT_LABEL).split()]
+
+
+def test_up_leaves_a_volume_alone_that_only_has_the_projects_name(run):
+    volume = docker("volume", "create", f"--{PROJECT_LABEL}", "examples-hello-dd_data").strip()
+    try:
+        assert f"{volume}, which holdfast did not create" in run("holdfast", "up", code=ExitCode.CONFLICT)
+        run("holdfast", "down")
+        assert objects_of_the_store() == [volume]
+    finally:
+        docker("volume", "rm", volume)
+
+
+def test_the_store_passes_its_smoke_test_and_survives_a_stopped_service(run):
+    run("holdfast", "up")
+    assert re.search(r"[1-9]\d* scenarios passed, 0 failed", run("behave", "--tags", "@smoke"))
+    assert "1 scenario passed" in run("holdfast", "test", "--no-report", "--tags", "@HD-341 and @HD-124")
+
+
+def test_down_removes_only_what_was_started_from_its_state_folder(run, tmp_path):
+    run("holdfast", "up")
+    started = objects_of_the_store()
+    run("holdfast", "down", HOLDFAST_STATE=str(tmp_path))
+    assert objects_of_the_store() == started
+
+    stranger = docker("create", f"--{PROJECT_LABEL}", "debian:12-slim", "true").strip()
+    try:
+        assert "which holdfast did not create" in run("holdfast", "down", code=ExitCode.CONFLICT)
+        assert set(started) < set(objects_of_the_store())
+    finally:
+        docker("rm", stranger)
+
+    run("holdfast", "down")
+    assert objects_of_the_store() == []
+
+
+@WHOLE
+@pytest.mark.parametrize(
+    ("example", "selection"),
+    [("hello-dd", "not @wip"), ("svetu", "not @nightly"), ("persys-cloud", "@journey"), ("bud-stack", "@journey")],
+)
+def test_an_example_keeps_its_promises(run, example, selection):
+    try:
+        output = run("holdfast", "test", "--no-report", "--profile", example, "--tags", selection)
+        assert re.search(r"\b[1-9]\d* scenarios passed", output), output[-8000:]
+    finally:
+        run("holdfast", "down")
+
+
+@WHOLE
+@pytest.mark.parametrize("example", ["hello-dd", "svetu"])
+def test_the_sabotages_of_an_example_are_caught(run, example):
+    try:
+        assert ": caught" in run("holdfast", "prove", example)
+    finally:
+        run("holdfast", "down")
