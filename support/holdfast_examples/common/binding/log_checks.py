@@ -90,7 +90,8 @@ def _read_workload_logs(system: Installation, log_format: LogFormat) -> list[Con
         for pod in system.parts.pods(workload):
             text = system.platform.logs(system.namespace, pod.name, previous=True)
             text += system.platform.logs(system.namespace, pod.name)
-            logs.append(ContainerLog(workload, title, pod.name, uses_format, text))
+            host_name = pod.uid[:12]  # a container knows itself by its short id
+            logs.append(ContainerLog(workload, title, host_name, uses_format, text))
     return logs
 
 
