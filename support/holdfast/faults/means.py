@@ -63,12 +63,16 @@ class Means:
 
         A store or plugin may have its own version of a mechanism, with another kind but with the same effects.
         """
-        if fault.kind in self.kinds:
-            return True
-        if fault.kind in _SPEC_BY_KIND:
-            return False
         spec = spec_of(fault)
+        if fault.kind in self.kinds or (spec and self.includes(spec)):
+            return True
+        if fault.kind in _SPEC_BY_KIND or (spec and spec.stands_for):
+            return False
         return spec is None or any(spec.effects == own.effects for own in self.specs)
+
+    def includes(self, spec: FaultSpec) -> bool:
+        """Return whether the faults with this record are of one of its kinds, or stand for one on their platform."""
+        return not {spec.kind, *spec.stands_for}.isdisjoint(self.kinds)
 
 
 def spec_of(fault: Fault) -> FaultSpec | None:

@@ -137,7 +137,7 @@ class Injector:
         """
         get_declared_hits(self.world).require_covers(fault, self.system)
         _require_opt_in(fault, self.system)
-        self.runner.check_other_namespaces(fault)  # first: no opt-in for data loss would allow such a fault
+        self.runner.check_reach(fault)  # first: no opt-in for data loss would allow such a fault
         safety.require_safe_fault(self.world, fault, hit, not_injected_clause(self.world))
         runs = [*_admit_in_other_streams(self.world), *guard_of(self.world).admit_fault(runs)]
 
