@@ -26,6 +26,7 @@ from holdfast.faults.guards import BlastRadius
 from holdfast.faults.intents import ByItself, ByPatch, ClusterRecords, Intent, Remedy
 from holdfast.faults.proof import FaultFailed
 from holdfast.faults.stop import StopMonitor
+from holdfast.findings.finding import Finding
 from holdfast.kube.admission import NotAdmitted, denial_message, raise_only_denials, skip_if_denied
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import ApiError, NotFound
@@ -53,6 +54,7 @@ class Fault(Protocol):
       A pod outside the fault's namespace is named <namespace>/<name>.
     - `aimed_at`: the names of the pods or workloads that it acts on, if it has none of those attributes.
     - `unstoppable`: why a stop condition could not end it early.
+    - `risks`: findings that say why its targets will not come back by themselves.
     - `corrected_within`: seconds for the system to correct a fault that has no duration, before the janitor does.
     """
 
@@ -100,6 +102,13 @@ class NeedsArming(Protocol):
 
     def arm(self, cluster: Cluster, image: str) -> None:
         """Prepare the fault, given the observer's image. Raise as `inject` does, or Skipped without a permission."""
+
+
+@runtime_checkable
+class AwaitsMoment(Protocol):
+    """A fault whose `arm` ends by calling `timing`, which a step may set to wait for the right moment."""
+
+    timing: Callable[[], None]
 
 
 @runtime_checkable
@@ -328,6 +337,13 @@ class FaultRunner:
             for injection in self.open:
                 stack.callback(end, injection)
         return proofs
+
+    def start_exited(self) -> Sequence[Finding]:
+        """Start the instances that have exited since the first fault, and that their platform will never start.
+
+        Return a finding for each. Kubernetes has none: its controllers start every pod.
+        """
+        return ()
 
     def require_faults_in_effect(self) -> None:
         """Raise Refusal if another actor, such as a GitOps controller, has reverted an open fault early."""

@@ -15,6 +15,7 @@ from holdfast.faults.copies.fault import RestoredCopyFault
 from holdfast.faults.crashes import PodsKilled, ProcessesKilled
 from holdfast.faults.drain import NodeDrained
 from holdfast.faults.effects import Effects
+from holdfast.faults.held_down import PodsHeldDown
 from holdfast.faults.load import LoadSpikeFault
 from holdfast.faults.node_agent.dependency import DependencyDisturbed
 from holdfast.faults.node_agent.effects import ContainersFrozen, PacketsDelayed, PodsCutOff, VolumesFilled
@@ -112,6 +113,7 @@ PARTITION = Means.of(PodsCutOff.spec, PolicyPartition.spec)
 # Workloads
 SCALE_DOWN = Means.of(ScaledDown.spec, mechanism="API (scale down)")
 STOP_ONE = Means.of(ScaledDown.spec, *FREEZE.specs, mechanism="API (scale down by one) or exec (SIGSTOP)")
+HOLD_DOWN = Means.of(PodsHeldDown.spec)
 RESIZE = Means.of(ReplicasSet.spec)
 RELEASE = Means.of(RolloutFault.spec)
 

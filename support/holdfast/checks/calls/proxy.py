@@ -49,7 +49,7 @@ class CallProxy:
             if kind in _HTTP_ONLY:
                 raise Unknown(f"the {service} is called over gRPC, where the proxy cannot do this: {plan}")
             plan = ",".join([kind, *(_GRPC_CODES.get(option, option) for option in options)])
-        return ProxyFault(self.place, self.control_port, route, service, plan, seconds)
+        return self.system.platform.faults.proxy_fault(self.place, self.control_port, route, service, plan, seconds)
 
     def calls(self, service: str, since_s: int = _RECENT_S) -> list[Json]:
         """Return the proxy's log entries for the calls to a service that ended in the last `since_s` seconds."""

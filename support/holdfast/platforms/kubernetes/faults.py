@@ -3,12 +3,15 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from holdfast.base.english import the
-from holdfast.base.errors import Skipped
+from holdfast.base.errors import Skipped, Unknown
+from holdfast.faults import history
 from holdfast.faults.base import Fault
+from holdfast.faults.calls import ProxyFault
 from holdfast.faults.crashes.sigkill import PodsCrashed, PodsKilled, ProcessesKilled
+from holdfast.faults.held_down import PodsHeldDown
 from holdfast.faults.node_agent.effects import ContainersFrozen
 from holdfast.faults.node_agent.fault import JobSettings, why_no_agent
 from holdfast.faults.pods import PodDeleted, PodsDeleted
@@ -16,6 +19,8 @@ from holdfast.faults.processes import ContainerRef, ProcessesFrozen, why_cannot_
 from holdfast.faults.sizes import ScaledDown
 from holdfast.kube import Cluster
 from holdfast.platforms.faults import FaultTarget, PodLoss
+from holdfast.platforms.instances import Pod
+from holdfast.platforms.kubernetes.network import ClusterNetwork
 
 
 @dataclass(frozen=True, slots=True)
@@ -67,6 +72,33 @@ class KubernetesFaults:
         return ScaledDown(
             target.profile.cluster.namespace, f"{entry.kind.lower()}s", entry.name, pod_names, seconds, left
         )
+
+    def stop_one(self, target: FaultTarget, seconds: float) -> tuple[Fault, Pod]:
+        """Scale a StatefulSet down by one. Raise Unknown for any other workload, or without two ready pods."""
+        by_ordinal = {}
+        if target.entry.statefulset:
+            by_ordinal = {int(pod.name.rpartition("-")[2]): pod for pod in target.pods}
+        if len(by_ordinal) < 2:
+            raise Unknown(
+                f"{the(target.name)} is not a StatefulSet with at least two ready pods, "
+                "so a single pod cannot be stopped temporarily"
+            )
+        last_pod = by_ordinal[max(by_ordinal)]  # a scale-down removes the highest ordinal first
+        return self.stop(replace(target, pods=[last_pod]), seconds, len(by_ordinal) - 1), last_pod
+
+    def hold_down(self, target: FaultTarget, seconds: float) -> Fault:
+        return PodsHeldDown(_containers_of(target), seconds)
+
+    @property
+    def network(self) -> ClusterNetwork:
+        return ClusterNetwork(self.cluster)
+
+    @property
+    def proxy_fault(self) -> type[ProxyFault]:
+        return ProxyFault
+
+    def log_fault(self, fault: Fault, run: str) -> None:
+        history.log_fault(self.cluster, fault.target, fault.seconds, run)
 
     def _can_send_sigstop(self, target: FaultTarget) -> bool:
         if target.profile.lacks.exec:

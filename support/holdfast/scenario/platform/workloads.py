@@ -63,21 +63,12 @@ class Workload:
         return self.system.platform.faults.stop(self.fault_target(pods), seconds, left)
 
     def scale_down_by_one_fault(self, seconds: float) -> tuple[Fault, Pod]:
-        """Build the fault that scales a StatefulSet down by one, and return it with the pod that it removes.
+        """Build the fault that stops one pod for `seconds`, and return it with that pod.
 
-        Raise Unknown for any other kind of workload, or if fewer than two pods are ready.
+        On Kubernetes it scales a StatefulSet down by one. It raises Unknown there for any other kind of workload, or if
+        fewer than two pods are ready.
         """
-        pods = self.ready_pods()
-        by_ordinal = {}
-        if self.entry.statefulset:
-            by_ordinal = {int(pod.name.rpartition("-")[2]): pod for pod in pods}
-        if len(by_ordinal) < 2:
-            raise Unknown(
-                f"{the(self.name)} is not a StatefulSet with at least two ready pods, "
-                "so a single pod cannot be stopped temporarily"
-            )
-        last_pod = by_ordinal[max(by_ordinal)]  # a scale-down removes the highest ordinal first
-        return self.scale_down_fault([last_pod], seconds, len(by_ordinal) - 1), last_pod
+        return self.system.platform.faults.stop_one(self.fault_target(self.ready_pods()), seconds)
 
     def freeze_fault(self, pods: Sequence[Pod], seconds: float) -> Fault:
         """Build the fault that freezes these pods: by SIGSTOP, or by the node agent if no shell can send that."""
