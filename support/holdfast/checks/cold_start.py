@@ -18,7 +18,7 @@ from holdfast.scenario.cleanup.recovery import SystemHealth, read_system_health
 from holdfast.scenario.incident import wait_until
 from holdfast.scenario.injection.injector import injector, node_faults
 from holdfast.scenario.platform.installation import Installation
-from holdfast.scenario.platform.workloads import all_pods, PodLoss, Workload
+from holdfast.scenario.platform.workloads import PodLoss, Workload, all_pods
 from holdfast.scenario.world import World
 from holdfast.stores.common.failover import Failover, prepare_failover
 from holdfast.stores.common.store import store_of

@@ -57,9 +57,7 @@ def generic_victims(workloads: Iterable[str], nouns: Sequence[str] = (DATABASE, 
     victims.append(rolling_drain.VICTIM)
     if CACHE in nouns:
         victims.append(
-            Victim(
-                "a Sentinel", timed_faults={STOPPED: _fault_action(stop_pods, means.STOP_ONE, Whom.ONE, _sentinels)}
-            )
+            Victim("a Sentinel", timed_faults={STOPPED: _fault_action(stop_pods, means.STOP_ONE, Whom.ONE, _sentinels)})
         )
     victims.extend(_WEBSITE)  # last, so that it overrides a workload that is also called "website"
     return victims

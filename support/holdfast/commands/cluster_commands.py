@@ -12,6 +12,7 @@ from holdfast.clusters.asleep import is_scaled_to_zero
 
 if TYPE_CHECKING:
     from holdfast.kube import Cluster
+    from holdfast.runner.platform_choice import PlatformChoice
 
 
 def status(options: argparse.Namespace) -> int:
@@ -19,13 +20,15 @@ def status(options: argparse.Namespace) -> int:
 
     With --forget, also dismiss the matching notices about leftover data.
     """
-    from holdfast.clusters import choice
     from holdfast.commands.run_status import describe_runs
     from holdfast.faults import intents
     from holdfast.kube import ApiError
     from holdfast.observer import agents
+    from holdfast.runner import platform_choice
 
-    target = choice.choose_and_export(print)
+    chosen = platform_choice.choose_and_export(print)
+    if (target := chosen.cluster) is None:
+        return _status_without_cluster(chosen)
     status = target.platform.status()
     print(f"{status.name}: {status.summary}")
     for node in status.nodes:
@@ -52,6 +55,14 @@ def status(options: argparse.Namespace) -> int:
     if namespaces or not is_lab_cluster:
         _print_leftover_data(target.connect(), list(dict.fromkeys(namespaces)), getattr(options, "forget", ""))
     return ExitCode.OK
+
+
+def _status_without_cluster(chosen: PlatformChoice) -> int:
+    from holdfast.commands.compose_runs import print_project_status
+
+    projects = [profile.compose.project for profile in chosen.profiles.values() if profile.compose]
+    are_running = [print_project_status(project, print) for project in dict.fromkeys(projects)]
+    return ExitCode.OK if all(are_running) else ExitCode.NO_PLATFORM
 
 
 def _print_leftover_data(cluster: Cluster, namespaces: list[str], forget: str) -> None:

@@ -18,7 +18,9 @@ def halt_project(name: str, echo: Echo) -> None:
     try:
         lines, all_ended = halt.halt(_connect(name))
     except DockerError as error:
-        raise Refusal(f"{message}: {str(error).rstrip('.')}.", "Run `holdfast halt` again.", ExitCode.NO_PLATFORM) from error
+        raise Refusal(
+            f"{message}: {str(error).rstrip('.')}.", "Run `holdfast halt` again.", ExitCode.NO_PLATFORM
+        ) from error
     for line in lines or [f'no fault is active in the Compose project "{name}"']:
         echo(line)
     if not all_ended:

@@ -36,7 +36,7 @@ def contexts_in(file: Path) -> list[str]:
 
 
 def projects_in(file: Path) -> list[str]:
-    """Return the Compose projects that a possibly invalid profile seems to name. Raises UnreadableYaml on I/O errors."""
+    """Return the Compose projects that a possibly invalid profile names. Raises UnreadableYaml on I/O errors."""
     with suppress(yaml_files.UnreadableYaml, LookupError, TypeError):
         return [str(substitute_variables(yaml_files.read(file).body)[0]["compose"]["project"])]
     text = decode(yaml_files.read_first_bytes(file, _MAX_BYTES), errors="replace")

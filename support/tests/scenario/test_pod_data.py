@@ -24,7 +24,7 @@ from holdfast.kube.data_mounts import is_meant_for_data
 from holdfast.kube.execution import ExecResult
 from holdfast.profiles import Profile
 from holdfast.profiles.live import complete_from_cluster
-from holdfast.scenario.guards.pod_data.guard import restart_erases_store
+from holdfast.scenario.guards.pod_data.on_kubernetes import restart_erases_store
 from holdfast.scenario.guards.pod_data.scan import parse_scan, scan_command
 from holdfast.scenario.guards.pod_data.settings import read_settings
 from holdfast.scenario.guards.safety import require_safe_fault

@@ -6,7 +6,7 @@ from collections.abc import Callable, Collection, Iterable, Mapping, Sequence, S
 from datetime import UTC, datetime, timedelta
 from functools import cached_property
 
-from holdfast.base.errors import ExitCode, Refusal, Skipped
+from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.limits import Limits
 from holdfast.base.settings import RunSettings
 from holdfast.facts.attach import Attachment
@@ -18,10 +18,12 @@ from holdfast.platforms.base import ConfigSnapshot, Platform
 from holdfast.platforms.compose import credentials, networks
 from holdfast.platforms.compose.diagnostics import collect_diagnostics
 from holdfast.platforms.compose.docker import Docker, DockerError
+from holdfast.platforms.compose.faults.builder import ComposeFaults
+from holdfast.platforms.compose.faults.session import open_session
 from holdfast.platforms.compose.instances import ServiceInstances
-from holdfast.platforms.compose.observer import ContainerAgent
+from holdfast.platforms.compose.observer import ContainerAgent, ensure_image
 from holdfast.platforms.compose.project import PROJECT_LABEL, Project
-from holdfast.platforms.faults import FaultBuilder, FaultSession
+from holdfast.platforms.faults import FaultSession
 from holdfast.profiles import Profile
 from holdfast.profiles.observer import PUBLIC_IMAGE, ObserverSection
 
@@ -135,12 +137,13 @@ class ComposePlatform(Platform):
         return SingleObserver(agent, run)
 
     @property
-    def faults(self) -> FaultBuilder:
-        raise Skipped("holdfast has no faults for Docker Compose")
+    def faults(self) -> ComposeFaults:
+        return ComposeFaults(self.project)
 
     def open_faults(self, profile: Profile, settings: RunSettings, limits: Limits, stop: StopMonitor) -> FaultSession:
-        del profile, settings, limits, stop
-        raise Skipped("holdfast has no faults for Docker Compose")
+        image = _observer_settings(profile).image
+        ensure_image(self.docker, image, limits.observer_ready)
+        return open_session(self.project, profile, settings.run, image, stop)
 
     # The frame of a run
 

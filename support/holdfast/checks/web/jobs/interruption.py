@@ -19,7 +19,7 @@ from holdfast.kube import Json
 from holdfast.scenario.injection.hits import Hit, Whom
 from holdfast.scenario.injection.injector import injector, warm_up
 from holdfast.scenario.platform.installation import Installation
-from holdfast.scenario.platform.workloads import Pod, only_namespace
+from holdfast.scenario.platform.workloads import Pod, PodLoss, Workload
 from holdfast.scenario.world import World
 
 _JOB_START_MARGIN_S = 3.0  # beyond the pause between two jobs, until the next one runs
