@@ -2,14 +2,13 @@
 
 from __future__ import annotations
 
+import re
 import sys
 from difflib import get_close_matches
 from pathlib import Path
 
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.paths import shipped_dir
-
-_SECTIONS = (".", "guides", "concepts", "reference", "project")
 
 
 def manual_dir() -> Path:
@@ -18,31 +17,29 @@ def manual_dir() -> Path:
 
 
 def pages_by_name() -> dict[str, Path]:
-    """Return the manual's pages, section by section. A page's name is its file name without `.md`."""
-    pages = {}
-    for section in _SECTIONS:
-        for file in sorted((manual_dir() / section).glob("*.md")):
-            pages[file.stem] = file
-    return pages
+    """Return the manual's pages in reading order, which is that of the tables in index.md.
+
+    A page's name is its file name without `.md`.
+    """
+    index = manual_dir() / "index.md"
+    listed = re.findall(r"^\| \[.+?\]\(([\w/-]+\.md)\)", index.read_text(encoding="utf-8"), re.MULTILINE)
+    files = [index, *(manual_dir() / path for path in listed), *sorted(manual_dir().rglob("*.md"))]
+    return {file.stem: file for file in files if file.exists()}
 
 
 def list_pages() -> int:
     """Print the name and title of every page."""
     pages = pages_by_name()
-    width = max(map(len, pages), default=0)
-    lines = [f"The manual is in {manual_dir()}. Show a page with `holdfast docs NAME`."]
-    folder = None
+    width = max(map(len, pages))
+    lines = [f"The manual is in {manual_dir()}. Show a page with `holdfast docs NAME`.", ""]
     for name, file in pages.items():
-        if file.parent != folder:
-            folder = file.parent
-            lines += ["", "Start here" if folder == manual_dir() else folder.name.capitalize()]
         lines.append(f"  {name:<{width}}  {_title_of(file)}")
     sys.stdout.write("\n".join(lines) + "\n")
     return ExitCode.OK
 
 
 def show_page(name: str) -> int:
-    """Print a page as Markdown. `name` may also be written as in a link, such as `../guides/run-in-ci.md#gitlab`."""
+    """Print a page as Markdown. `name` may also be written as in a link, such as `../ci.md#gitlab`."""
     pages = pages_by_name()
     stem = Path(name.partition("#")[0]).stem.lower()
     if stem not in pages:
