@@ -1,5 +1,5 @@
 # The promises of any database that has no feature folder for its own technology (such as MySQL or etcd).
-# postgres.yaml explains the keys. To add a technology, see `holdfast docs write-a-plugin`.
+# postgres.yaml explains the keys. To add a technology, see `holdfast docs extending`.
 
 requirements:
 - id: DB-101

@@ -1,7 +1,7 @@
 """The findings that any workload can have. Those of one technology are in stores/<name>/rules.py.
 
 Each section has a `Rule`, then the functions that detect it, then the one that builds its fix. To add a finding, add
-such a section: "Rollouts" is a short one to copy, and `holdfast docs recipes` has a complete example.
+such a section: "Rollouts" is a short one to copy, and `holdfast docs contributing` has a complete example.
 
 A detection with a decorator runs by itself, in the order of this file. One without needs more than the workload, such
 as a measurement, and is called by the code that has that. A check may also blame a rule for a failure that it has
@@ -930,7 +930,7 @@ PAUSED = Rule(
 
 UNSAFE_SETTING = Rule(
     "unsafe-setting",
-    summary="a [plugin's](../guides/write-a-plugin.md) store could lose confirmed writes",
+    summary="a [plugin's](../extending.md#add-a-store) store could lose confirmed writes",
     fix="Change the setting that the finding names.",
     stops=Stops.PRIMARY,
 )

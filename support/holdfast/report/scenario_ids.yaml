@@ -1,6 +1,8 @@
 # The stable names of each shipped scenario, by its @id tag. A row of an outline is <id>/<table>.<row>.
 # The history and the metric labels are made from these texts, so never edit them, and never use an id again.
 # For a new scenario, `python -m support.tests.lint` prints the entry to add.
+# If you add or remove a When step, add or remove its text under `when`. A row is known by its position, so add a new
+# one last, and renumber the outline's entries if you remove or move one.
 
 - feature: A backup that brings the database back
   rule: The backup is restored in the agreed time, and loses no more than agreed

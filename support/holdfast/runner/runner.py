@@ -388,7 +388,7 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
             suggestions = "\n".join(describe_undefined_steps(self.undefined_steps, the_step_registry))
             sys.stdout.write(
                 f"\n{suggestions}\n`holdfast steps` lists all steps, and `holdfast steps WORD` searches them.\n"
-                "To implement a step in Python, add `--snippets`, and see `holdfast docs add-steps`.\n"
+                "To implement a step in Python, add `--snippets`, and see `holdfast docs extending`.\n"
             )
         self.config.show_snippets = False
 

@@ -42,7 +42,7 @@ _JOURNEY_HINT = '  "Given customers are using the website" keeps repeating the a
 _COMMAND_HINT = """\
   To run a command, name it under `commands` in the profile (see `holdfast docs watch`).
   For example, `deploy: ./deploy.sh` gives the step: When the command "deploy" is run"""
-_RATE_HINT = "  A step cannot set the number of users or their rate (see `holdfast docs traffic`)."
+_RATE_HINT = "  A step cannot set the number of users or their rate (see `holdfast docs measuring`)."
 _WAIT_HINT = '  You need no step to wait: a Then step with "within" waits up to its limit.'
 # Words around a customer's action that do not change what it is.
 _ABLE = re.compile(r"^(?:(?:can|still) )+")

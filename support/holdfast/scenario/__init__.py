@@ -1,4 +1,4 @@
-"""Everything that one scenario works with. `holdfast docs architecture` follows a scenario through this package.
+"""Everything that one scenario works with. `holdfast docs contributing` follows a scenario through this package.
 
 world.py           the scenario's state, which steps reach as `context.world`; suite.py has that of the whole run
 platform/          the platform under test: its workloads, pods and clients

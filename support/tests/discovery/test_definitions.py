@@ -21,7 +21,8 @@ from support.tests.discovery.test_one_round import steps
 
 def documented_examples():
     """Return the definition and the test from the docs, under a code that no real rule will take."""
-    page = (shipped_dir() / "support/docs/project/recipes.md").read_text(encoding="utf-8")
+    page = (shipped_dir() / "support/docs/contributing.md").read_text(encoding="utf-8")
+    page = page.partition("## Add a finding")[2]
     page = page.replace("image-always-pulled", "example").replace("pull-policy", "example")
     return re.findall(r"(?s)```python\n(.*?)```", page)
 

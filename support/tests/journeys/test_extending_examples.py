@@ -1,4 +1,4 @@
-"""Runs the Python examples of add-steps.md and python-api.md, with the real observer and the shop on loopback."""
+"""Runs the Python examples of extending.md, with the real observer and the shop on loopback."""
 
 from __future__ import annotations
 
@@ -16,16 +16,14 @@ from support.tests.controls.control import fake
 from support.tests.journeys.lab import Lab
 from support.tests.manual.pages import DOCS, blocks_of
 
-GUIDE, REFERENCE = DOCS / "guides/add-steps.md", DOCS / "reference/python-api.md"
 
-
-def example(page: Path, words: str) -> str:
+def example(words: str) -> str:
     """Return the page's only code block that contains these words."""
-    (text,) = (block.text for block in blocks_of(page) if words in block.text)
+    (text,) = (block.text for block in blocks_of(DOCS / "extending.md") if words in block.text)
     return text
 
 
-SYSTEM, TRAFFIC = example(REFERENCE, "SYSTEM = System("), example(REFERENCE, "class Bakery(")
+SYSTEM = example("SYSTEM = System(")
 
 
 def execute(source: str) -> dict[str, Any]:
@@ -37,19 +35,19 @@ def execute(source: str) -> dict[str, Any]:
 def test_the_step_fails_with_the_explanation_shown(lab: Lab, monkeypatch: pytest.MonkeyPatch) -> None:
     for decorator in ("when", "then"):  # keeps the steps out of behave's registry
         monkeypatch.setitem(vars(holdfast), decorator, lambda *_, **__: lambda step: step)
-    page_mentions = execute(example(GUIDE, "def page_mentions"))["page_mentions"]
+    page_mentions = execute(example("def page_mentions"))["page_mentions"]
     context = fake(world=lab.scenario().world)
 
     page_mentions(context, "/", "Shop")
     with pytest.raises(holdfast.Broken) as raised:
         page_mentions(context, "/", "rye")
 
-    assert str(raised.value.explanation) == example(GUIDE, "Remedy: ").strip().replace("/prices", "/")
+    assert str(raised.value.explanation) == example("Remedy: ").strip().replace("/prices", "/")
 
 
 def test_the_first_step_checks_the_status(lab: Lab, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setitem(vars(holdfast), "then", lambda *_, **__: lambda step: step)
-    page_is_served = execute(example(GUIDE, "def page_is_served"))["page_is_served"]
+    page_is_served = execute(example("def page_is_served"))["page_is_served"]
     context = fake(world=lab.scenario().world)
 
     page_is_served(context, "/")
@@ -58,7 +56,7 @@ def test_the_first_step_checks_the_status(lab: Lab, monkeypatch: pytest.MonkeyPa
 
 
 def test_the_system_sends_its_own_traffic(lab: Lab) -> None:
-    system = execute(SYSTEM + TRAFFIC)["SYSTEM"]
+    system = execute(SYSTEM)["SYSTEM"]
     scenario = lab.scenario()
     website = scenario.world.installation.website
     scenario.world.installation = system.installation(scenario.world)
@@ -72,7 +70,7 @@ def test_the_system_sends_its_own_traffic(lab: Lab) -> None:
 
 @pytest.mark.process
 def test_the_system_shown_can_be_installed(tmp_path: Path) -> None:
-    (tmp_path / "bakery.py").write_text(SYSTEM + TRAFFIC)
+    (tmp_path / "bakery.py").write_text(SYSTEM)
     (tmp_path / "bakery_steps.py").write_text(
         'from holdfast import then\nthen("the shelf has {loaf:Loaf}")(lambda context, loaf: None)\n'
     )
@@ -82,7 +80,7 @@ def test_the_system_shown_can_be_installed(tmp_path: Path) -> None:
     )
     (info := tmp_path / "bakery-1.dist-info").mkdir()
     (info / "METADATA").write_text("Metadata-Version: 2.1\nName: bakery\nVersion: 1\n")
-    points = tomllib.loads(example(REFERENCE, "holdfast.systems"))["project"]["entry-points"]["holdfast.systems"]
+    points = tomllib.loads(example("holdfast.systems"))["project"]["entry-points"]["holdfast.systems"]
     (info / "entry_points.txt").write_text(f"[holdfast.systems]\nbakery = {points['bakery']}\n")
     (tmp_path / "holdfast.yaml").write_text("promises: [bakery]\ncluster: {namespace: bakery}\nown: {ovens: 2}\n")
 

@@ -1,6 +1,19 @@
 """Follows a page as a reader would: pastes its YAML into a profile, and its Gherkin into a feature.
 
-project/development.md explains the `<!-- example: ... -->` markers that say where a block belongs.
+Each page starts with the shipped profile `django`. YAML with the key `promises` is a whole profile and replaces it.
+YAML with `apiVersion` is a Kubernetes manifest. Any other YAML is merged into the profile, which must then load.
+Gherkin must pass `holdfast test --dry-run`. To change that, put a comment such as `<!-- example: under web.shop -->`
+directly above the block. Separate several markers with commas.
+
+    under web.shop    The YAML is merged at that dotted path.
+    alone             The YAML is merged and checked, but later blocks do not get it.
+    profile notes     From this block on, the page starts from that shipped profile.
+    github            The block is a GitHub workflow or its steps, and is checked against the action's inputs.
+    gitlab            The block must equal the job in gitlab-ci.yml.
+    rejected          The dry run must reject the block, and print the lines of the next block.
+    file steps/a.py   The block is first written to that file of the workspace.
+    excerpt a/b.yaml  The block's lines must be in that file of the repository.
+    exit 1            In the tutorial, the block's commands must end with that exit code.
 """
 
 from __future__ import annotations

@@ -91,7 +91,7 @@ def operations_by_file() -> dict[str, str]:
 
 def test_the_inventory_lists_every_destructive_operation() -> None:
     listed = {path: entry["operations"] for path, entry in INVENTORY.items()}
-    assert operations_by_file() == listed, "See `holdfast docs recipes`, and update ownership_inventory.yaml."
+    assert operations_by_file() == listed, "See `holdfast docs contributing`, and update ownership_inventory.yaml."
 
 
 def test_every_entry_names_a_kind_of_proof() -> None:

@@ -1,10 +1,9 @@
-"""The public modules: python-api.md lists them, they document themselves, and the worked example needs no other."""
+"""The public modules: they document themselves, and the manual's examples need no other."""
 
 from __future__ import annotations
 
 import ast
 import inspect
-import pkgutil
 import re
 import subprocess
 import sys
@@ -12,14 +11,10 @@ from importlib import import_module
 
 import pytest
 
-from holdfast import plugin
 from holdfast.base.paths import shipped_dir
 from support.tests.manual.pages import DOCS, blocks_of
 from support.tests.observer.pod import output_in_pod
-
-PUBLIC = ["holdfast", *(module.name for module in pkgutil.iter_modules(plugin.__path__, "holdfast.plugin."))]
-PAGE = (DOCS / "reference/python-api.md").read_text()
-PAGES_WITH_CODE = ["reference/python-api.md", "guides/add-steps.md", "guides/write-a-plugin.md"]
+from support.tests.reference.python_api import PUBLIC_MODULES
 
 
 def exported_names(module: str) -> list[str]:
@@ -29,17 +24,11 @@ def exported_names(module: str) -> list[str]:
 def private_imports(source: str) -> list[str]:
     nodes = [node for node in ast.walk(ast.parse(source)) if isinstance(node, ast.Import | ast.ImportFrom)]
     names = [f"{getattr(node, 'module', '')}.{alias.name}".strip(".") for node in nodes for alias in node.names]
-    public = {f"{module}.{name}" for module in PUBLIC for name in exported_names(module)}
+    public = {f"{module}.{name}" for module in PUBLIC_MODULES for name in exported_names(module)}
     return [name for name in names if re.match(r"holdfast(_lab|_examples)?\.", name) and name not in public]
 
 
-def test_the_page_lists_the_public_modules_with_all_their_names() -> None:
-    rows = re.findall(r"^\| \[`(holdfast[\w.]*)`\]\(\S+\) \|.*\|(.*)\|$", PAGE, re.MULTILINE)
-    listed = {module: sorted(re.findall(r"`(\w+)`", names)) for module, names in rows}
-    assert listed == {module: sorted(exported_names(module)) for module in PUBLIC}
-
-
-@pytest.mark.parametrize("module", PUBLIC)
+@pytest.mark.parametrize("module", PUBLIC_MODULES)
 def test_each_public_class_and_function_has_a_docstring_of_its_own(module: str) -> None:
     objects = [getattr(import_module(module), name) for name in exported_names(module)]
     defined = [thing for thing in objects if inspect.isclass(thing) or inspect.isfunction(thing)]
@@ -50,7 +39,7 @@ def test_each_public_class_and_function_has_a_docstring_of_its_own(module: str) 
 def test_the_plugins_and_the_pages_import_only_public_names() -> None:
     files = [file.read_text() for file in shipped_dir().glob("support/plugins/*/holdfast_*/*.py")]
     assert files
-    blocks = [block for page in PAGES_WITH_CODE for block in blocks_of(DOCS / page)]
+    blocks = blocks_of(DOCS / "extending.md")
     sources = [*files, *(block.text for block in blocks if block.language == "python")]
     assert [name for source in sources for name in private_imports(source)] == []
 

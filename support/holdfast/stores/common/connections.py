@@ -19,7 +19,7 @@ from holdfast.scenario.platform.workloads import Workload
 FEW_CONNECTIONS = Rule(
     "few-free-connections",
     "Raise the limit that is named, or shrink the applications' pools.",
-    summary="fewer than 3 [connections](traffic.md#connection-limits) are free. "
+    summary="fewer than 3 [connections](../measuring.md#connection-limits) are free. "
     "This stops holdfast's writers, even with `allow.data_loss`",
 )
 _MIN_FREE_CONNECTIONS = 3  # one for a writer, one for holdfast's queries, and one for the applications

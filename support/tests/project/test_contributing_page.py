@@ -1,15 +1,13 @@
-"""The architecture page names only code that exists, and its example step works."""
+"""contributing.md names only code that exists, and its example fault works."""
 
 import ast
 import re
-from types import SimpleNamespace
+from unittest.mock import create_autospec
 
-import pytest
-
-import holdfast
 from holdfast.base.paths import package_dir, shipped_dir
+from holdfast.kube import Cluster
 
-PAGE = shipped_dir() / "support/docs/project/architecture.md"
+PAGE = shipped_dir() / "support/docs/contributing.md"
 TEXT = PAGE.read_text(encoding="utf-8")
 
 
@@ -33,21 +31,16 @@ def test_each_path_exists():
 
 
 def test_each_package_of_the_library_is_in_the_table_of_folders():
-    table = TEXT.partition("## Folders")[2]
+    table = TEXT.partition("### Folders")[2]
     packages = [file.parent.name for file in package_dir().glob("*/__init__.py")]
     assert [name for name in packages if f"`{name}/`" not in table] == []
 
 
-def test_the_example_step_fails_only_after_a_restart(monkeypatch):
-    monkeypatch.setattr(holdfast, "then", lambda pattern: lambda function: function)  # keeps behave's registry clean
+def test_the_example_fault_deletes_its_pod_with_a_short_grace_period():
     example = {}
     exec(re.search(r"```python\n(.*?)```", TEXT, re.DOTALL)[1], example)
-    pod = SimpleNamespace(name="web-0", restarts=0)
-    installation = SimpleNamespace(parts=SimpleNamespace(pods={"web": [pod]}.get))
-    context = SimpleNamespace(world=SimpleNamespace(installation=installation))
+    cluster = create_autospec(Cluster, instance=True)
 
-    example["no_pod_has_restarted"](context, "web")
-    pod.restarts = 2
-    with pytest.raises(holdfast.Broken) as failure:
-        example["no_pod_has_restarted"](context, "web")
-    assert failure.value.explanation.observations == ("web-0 restarted 2 times",)
+    example["PodRetired"]("shop", "db-0").inject(cluster)
+
+    cluster.delete.assert_called_once_with("pods", "db-0", "shop", grace=5)
