@@ -1,7 +1,7 @@
 """The rule of ownership: apart from a recorded fault, holdfast deletes or overwrites only what it has created.
 
 A name is no proof of that. This module defines the labels, comments and values that count as proof.
-`holdfast docs ownership` lists the proof for each kind of object.
+`holdfast docs safety` lists the proof for each kind of object.
 """
 
 from __future__ import annotations

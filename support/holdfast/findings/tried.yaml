@@ -1,5 +1,5 @@
 # The fixes that have been tried: applied as printed, with the scenario passing afterwards and the data intact.
-# Only these are printed ready to paste. See `holdfast docs fixes`.
+# Only these are printed ready to paste. Any other advice is labelled as untested.
 #
 # recipes:       values of `Change.recipe`. For a rule's `chart_values`, its code.
 # installations: kinds from discovery/installation_kind.py, or "<name in charts.yaml>, <kind of the workload>".

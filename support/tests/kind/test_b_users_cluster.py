@@ -1,4 +1,4 @@
-"""A kind cluster that holdfast did not create, tested by the steps of the guide."""
+"""A kind cluster that holdfast did not create, tested by the steps of the set-up page."""
 
 from __future__ import annotations
 
@@ -14,7 +14,16 @@ from support.tests.manual.pages import DOCS, blocks_of, commands_of
 
 pytestmark = pytest.mark.acceptance
 
-GUIDE = DOCS / "guides/use-k3d-or-kind.md"
+GUIDE = DOCS / "set-up.md"
+# The user administers the cluster, and keeps the default image.
+SECTIONS = (
+    "## Choose the cluster",
+    "## Generate the profile",
+    "### A cluster that you already have",
+    "## Allow faults",
+    "## Check the profile",
+    "## Run the tests",
+)
 CLUSTER = {
     "kind": "Cluster",
     "apiVersion": "kind.x-k8s.io/v1alpha4",
@@ -60,12 +69,12 @@ kubectl -n shop rollout status deployment/site --timeout=300s
 
 
 def guide_steps() -> str:
-    """Return the commands of the guide's second half. The test host has the image that they would pull."""
-    first_line = GUIDE.read_text().splitlines().index("## Test a cluster that you already have")
+    """Return the commands of each section's first block. The test host has the image that they would pull."""
+    lines, blocks = GUIDE.read_text().splitlines(), blocks_of(GUIDE)
     commands = []
-    for block in blocks_of(GUIDE):
-        if block.line > first_line:
-            commands += [command.text for command in commands_of(block)]
+    for heading in SECTIONS:
+        first_block = next(block for block in blocks if block.line > lines.index(heading))
+        commands += [command.text for command in commands_of(first_block)]
     assert f"docker pull {PYTHON_IMAGE}" in commands
     return "\n".join(command for command in commands if not command.startswith("docker pull"))
 

@@ -70,7 +70,7 @@ class Reader:
         if "github" in block.markers:
             _check_github(documents[0])
         elif "gitlab" in block.markers:
-            assert documents[0] == yaml.safe_load((DOCS / "guides/gitlab-ci.yml").read_text())
+            assert documents[0] == yaml.safe_load((DOCS / "gitlab-ci.yml").read_text())
         elif "apiVersion" in documents[0]:
             for manifest in documents:
                 _check_manifest(manifest)

@@ -74,7 +74,7 @@ def test_the_tags_that_the_readme_selects_exist():
 
 def test_every_variable_shown_is_read_by_something():
     code = "\n".join(file.read_text() for file in (ROOT / "support").rglob("*.py"))
-    scripts = "\n".join(file.read_text() for file in [*(ROOT / ".ci").iterdir(), DOCS / "guides/gitlab-ci.yml"])
+    scripts = "\n".join(file.read_text() for file in [*(ROOT / ".ci").iterdir(), DOCS / "gitlab-ci.yml"])
     shown = set()
     for page in ALL_PAGES:
         shown.update(re.findall(r"\bHOLDFAST_[A-Z_]+", page.read_text()))

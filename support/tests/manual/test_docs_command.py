@@ -29,20 +29,21 @@ def shipped_sources():
     return sources
 
 
-def test_the_list_has_every_page_under_a_name_of_its_own(capsys):
+def test_the_list_has_every_page_under_a_name_of_its_own_in_reading_order(capsys):
     assert cli.main(["docs"]) == ExitCode.OK
     listed = re.findall(r"^  (\S+) +\S", capsys.readouterr().out, re.MULTILINE)
     assert sorted(listed) == sorted(page.stem for page in MANUAL_PAGES)
     assert len(set(listed)) == len(listed)
+    assert listed[:3] == ["index", "tutorial", "set-up"]
 
 
-@pytest.mark.parametrize("name", ["run-in-ci", "Run-in-CI", "guides/run-in-ci", "../guides/run-in-ci.md#gitlab"])
+@pytest.mark.parametrize("name", ["ci", "CI", "support/docs/ci.md", "../ci.md#gitlab"])
 def test_a_page_is_found_by_its_name_or_by_a_link(name, capsys):
     assert cli.main(["docs", name]) == ExitCode.OK
-    assert capsys.readouterr().out == (DOCS / "guides/run-in-ci.md").read_text()
+    assert capsys.readouterr().out == (DOCS / "ci.md").read_text()
 
 
-@pytest.mark.parametrize(("name", "suggestion"), [("tutoral", "tutorial"), ("database", "test-a-database")])
+@pytest.mark.parametrize(("name", "suggestion"), [("tutoral", "tutorial"), ("troubleshoot", "troubleshooting")])
 def test_an_unknown_page_is_rejected_with_a_suggestion(name, suggestion, capsys):
     assert cli.main(["docs", name]) == ExitCode.USAGE
     assert suggestion in capsys.readouterr().err

@@ -1,15 +1,15 @@
-"""The troubleshooting guide explains every exit code, and its tables quote messages that holdfast prints."""
+"""The troubleshooting page explains every exit code, and its tables quote messages that holdfast prints."""
 
 import re
 
 from holdfast.base.errors import ExitCode
 from support.tests.manual.pages import DOCS, ROOT, prose_of
 
-PAGE = DOCS / "guides/troubleshoot.md"
+PAGE = DOCS / "troubleshooting.md"
 
 
-def test_every_exit_code_has_a_section() -> None:
-    documented = re.findall(r"^### Exit code (\d+), ", prose_of(PAGE), re.MULTILINE)
+def test_every_exit_code_has_a_row() -> None:
+    documented = re.findall(r"^\| (\d+) \|", prose_of(PAGE), re.MULTILINE)
     assert [int(code) for code in documented] == sorted(ExitCode)
 
 

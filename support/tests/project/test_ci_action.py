@@ -22,7 +22,7 @@ from support.tests.marks import marks_tests
 ACTION = shipped_dir() / ".github/actions/holdfast"
 DEFINITION = yaml.safe_load((ACTION / "action.yml").read_text())
 STEPS = {step.get("id") or step["uses"].partition("@")[0]: step for step in DEFINITION["runs"]["steps"]}
-GITLAB_JOB = shipped_dir() / "support/docs/guides/gitlab-ci.yml"
+GITLAB_JOB = shipped_dir() / "support/docs/gitlab-ci.yml"
 KUBECONFIG = "clusters: []\nusers: [{name: ci, user: {token: t0ken-of-ci}}]"
 UV = f"""#!/bin/sh
 echo "$@" >> "$RUNNER_TEMP/uv"

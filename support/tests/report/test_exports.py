@@ -32,7 +32,7 @@ from holdfast.runner import conclusion
 from support.tests.report.test_one_outcome import result, test  # noqa: F401 (a fixture)
 from support.tests.report.test_summary import chat  # noqa: F401 (a fixture)
 
-PAGE = shipped_dir() / "support/docs/reference/exports.md"
+PAGE = shipped_dir() / "support/docs/ci.md"
 ODD = 'a "b" \\ #1\nü password: forgotten'
 FIX = Advice(
     (Suggestion("Run two.", "kubectl scale --replicas=2"),), "holdfast test", (Suggestion("The log.", "kubectl logs"),)
@@ -234,7 +234,9 @@ def test_the_manual_has_every_key_and_gauge_and_no_other(play, tmp_path, monkeyp
     keys.update(("checks.requests", field.name) for field in fields(RequestFigures))
     assert documented_keys(about_json) == keys
 
-    documented_labels = {name: labels for (name,), labels, _meaning in quoted_in_cells(about_metrics)}
+    documented_labels = {}
+    for names, labels, _meaning in quoted_in_cells(about_metrics):
+        documented_labels.update(dict.fromkeys(names, labels))
     assert documented_labels == {f"holdfast_{name}": [*series[0].labels] for name, series in samples.items()}
-    job = yaml.safe_load((shipped_dir() / "support/docs/guides/gitlab-ci.yml").read_text())["holdfast"]
+    job = yaml.safe_load((shipped_dir() / "support/docs/gitlab-ci.yml").read_text())["holdfast"]
     assert job["artifacts"]["reports"]["metrics"] == f"reports/latest/{METRICS}"

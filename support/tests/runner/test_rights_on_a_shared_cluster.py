@@ -51,7 +51,7 @@ def changes(team_profile: Profile) -> set[tuple[str, str]]:
 
 def documented() -> dict[str, set[tuple[str, str]]]:
     """Return the verbs and resources that the manual lists for each opt-in, as `verb verb: resource, resource`."""
-    text = (shipped_dir() / "support/docs/reference/permissions.md").read_text()
+    text = (shipped_dir() / "support/docs/safety.md").read_text()
     permissions: dict[str, set[tuple[str, str]]] = {}
     for key, cell in re.findall(r"^\| `allow\.(\w+)`[^|]*\|([^|]*)\|", text, re.MULTILINE):
         for verbs, resources in re.findall(r"`([a-z ]+): ([a-z/, ]+)`", cell):

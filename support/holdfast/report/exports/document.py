@@ -1,4 +1,4 @@
-"""The content of `results.json`. `holdfast docs exports` lists its keys; within a format they are only ever added."""
+"""The content of `results.json`. `holdfast docs ci` lists its keys; within a format they are only ever added."""
 
 from __future__ import annotations
 
