@@ -41,11 +41,10 @@ def test_the_readme_starts_with_the_scripts_and_tags_of_the_catalogue(system):
 
 @pytest.mark.parametrize("system", SYSTEMS)
 def test_each_command_selects_as_many_scenarios_and_faults_as_the_readme_says(system):
-    for _, command, time, count, faults in table_rows(system):
+    for _, command, count, faults in table_rows(system):
         found = selected(system, *shlex.split(command.strip("`"))[2:])
         assert len(found) == int(count) > 0, command
         assert sum(bool(tags & FAULT_TAGS) for tags in found) == int(faults), command
-        assert re.fullmatch(r"\d+ (s|min)(, estimated)?", time), command
 
 
 @pytest.mark.parametrize("system", SYSTEMS)
