@@ -155,9 +155,9 @@ requirements:
   refusal: a spoofed client address does not allow more attempts
   harm: none
 
-# ------------------------------------------------------------------ Privacy and rights
+# ------------------------------------------------------------------ Privacy and permissions
 - id: BS-161
-  capability: Privacy and rights
+  capability: Privacy and permissions
   title: Customers can neither see nor change anything that belongs to another customer.
   source: "document, Best Practices (test isolation); beyond"
   priority: P0
@@ -169,7 +169,7 @@ requirements:
   refusal: the owner can do all of it
   harm: none
 - id: BS-163
-  capability: Privacy and rights
+  capability: Privacy and permissions
   title: No customer can make themselves an administrator, during sign-up or later.
   source: "document, Fixtures (admin_token beside auth_token); beyond"
   priority: P0
@@ -181,7 +181,7 @@ requirements:
   refusal: an administrator can do these three
   harm: none
 - id: BS-147
-  capability: Privacy and rights
+  capability: Privacy and permissions
   title: Passwords, API keys and cluster credentials never appear in logs, messages or later responses.
   source: beyond
   priority: P1
@@ -193,7 +193,7 @@ requirements:
   refusal: the search must find a harmless marker, or the result is inconclusive
   harm: none
 - id: BS-343
-  capability: Privacy and rights
+  capability: Privacy and permissions
   title: Only the platform's own services can call its internal APIs.
   source: "document, Integration Tests (service-to-service communication)"
   priority: P1

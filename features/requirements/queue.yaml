@@ -12,7 +12,7 @@ requirements:
   harm: none
 - id: QU-102
   capability: Failover
-  title: The queue accepts messages again within 30 seconds after its leader broker crashes or hangs.
+  title: The queue accepts messages again within 30 seconds after its primary server crashes or hangs.
   priority: P0
   evidence: open-loop producers inside the cluster; the fault hits the leader of their queue or partition
   limit: 30 s, seen by the producers as a lower and an upper bound
@@ -53,7 +53,7 @@ requirements:
   harm: disruptive
 - id: QU-106
   capability: Outages
-  title: When the leader broker's node is drained for maintenance, the queue accepts messages again within 30 seconds.
+  title: When the node of its primary server is drained for maintenance, the queue accepts messages again within 30 seconds.
   priority: P1
   evidence: the node is cordoned and pods are evicted; measured as in QU-102 and QU-103
   limit: 30 s; empty in 5 min

@@ -20,7 +20,7 @@ requirements:
 
 # ------------------------------------------------------------------ Reached
 - id: WB-101
-  capability: Reached
+  capability: Public address
   title: Customers can reach the website at its public address through every ingress.
   source: general
   priority: P0
@@ -31,7 +31,7 @@ requirements:
   refusal: an error page never counts as a success, whatever its status code
   harm: none
 - id: WB-110
-  capability: Reached
+  capability: Public address
   title: Browsers trust the website's certificate, and it is valid for at least two more weeks.
   source: general
   priority: P0
@@ -45,7 +45,7 @@ requirements:
 
 # ------------------------------------------------------------------ Not interrupted
 - id: WB-102
-  capability: Not interrupted
+  capability: Availability
   title: No customer request fails when one of the website's pods is shut down.
   source: general
   priority: P0
@@ -56,7 +56,7 @@ requirements:
   limit_in_words: No request fails, out of at least 3,000.
   harm: disruptive
 - id: WB-103
-  capability: Not interrupted
+  capability: Availability
   title: Almost no customer request fails when one of the website's pods is killed.
   source: general
   priority: P0
@@ -65,7 +65,7 @@ requirements:
   limit_in_words: At most 1 % of requests fail, and no outage is longer than 1 s.
   harm: disruptive
 - id: WB-104
-  capability: Not interrupted
+  capability: Availability
   title: A new version is rolled out without a failed request, and a broken version never replaces a working one.
   source: general
   priority: P0
@@ -76,7 +76,7 @@ requirements:
   limit_in_words: No request fails, out of at least 3,000.
   harm: disruptive
 - id: WB-105
-  capability: Not interrupted
+  capability: Availability
   title: A website pod that hangs stops receiving requests, and then recovers.
   source: general
   priority: P1
@@ -85,7 +85,7 @@ requirements:
   limit_in_words: The hanging pod gets no more requests after 10 s. The website is healthy again within 60 s.
   harm: disruptive
 - id: WB-106
-  capability: Not interrupted
+  capability: Availability
   title: Customers are served again within 60 seconds after a node fails.
   source: general
   priority: P1
@@ -96,7 +96,7 @@ requirements:
   limit_in_words: Customers are served again within 60 s.
   harm: destructive
 - id: WB-108
-  capability: Not interrupted
+  capability: Availability
   title: Maintenance can stop only one of the website's pods at a time.
   source: general
   priority: P1
@@ -105,7 +105,7 @@ requirements:
   refusal: the second eviction is rejected until the first pod is replaced
   harm: disruptive
 - id: WB-111
-  capability: Not interrupted
+  capability: Availability
   title: The website recovers by itself, without a restart, within 30 seconds after its database or cache is back.
   source: general
   priority: P0
@@ -116,7 +116,7 @@ requirements:
   limit_in_words: Customers are served within 30 s after the store is back. No pod of the website restarts.
   harm: disruptive
 - id: WB-112
-  capability: Not interrupted
+  capability: Availability
   title: When the database, the cache or DNS stops responding, the website does not leave customers waiting.
   source: general
   priority: P1
@@ -129,7 +129,7 @@ requirements:
     fault ends.
   harm: disruptive
 - id: WB-113
-  capability: Not interrupted
+  capability: Availability
   title: No customer request fails when a node is drained for maintenance.
   source: general
   priority: P0
@@ -138,7 +138,7 @@ requirements:
   limit_in_words: No request fails, out of at least 3,000. The drain takes at most 5 min.
   harm: disruptive
 - id: WB-117
-  capability: Not interrupted
+  capability: Availability
   title: Customers are served while each worker node is drained in turn, as in a cluster upgrade.
   source: general
   priority: P0
@@ -151,7 +151,7 @@ requirements:
     takes at most 5 min.
   harm: disruptive
 - id: WB-114
-  capability: Not interrupted
+  capability: Availability
   title: Customers are served again within 60 seconds after an availability zone fails.
   source: general
   priority: P1
@@ -160,7 +160,7 @@ requirements:
   limit_in_words: Customers are served again within 60 s.
   harm: disruptive
 - id: WB-119
-  capability: Not interrupted
+  capability: Availability
   title: One pod that is starved of CPU does not slow down all customers.
   source: general
   priority: P1
@@ -171,7 +171,7 @@ requirements:
   limit_in_words: The other pods respond at most 500 ms later than usual. The website is healthy again within 60 s.
   harm: disruptive
 - id: WB-120
-  capability: Not interrupted
+  capability: Availability
   title: A pod that runs out of memory is replaced without an outage.
   source: general
   priority: P1
@@ -185,7 +185,7 @@ requirements:
 
 # ------------------------------------------------------------------ Kept
 - id: WB-107
-  capability: Kept
+  capability: Customer data
   title: Everything that the website has confirmed to a customer is still stored after a failure, exactly once.
   source: general
   priority: P0
@@ -195,8 +195,8 @@ requirements:
     No confirmed write is lost or duplicated. At least 200 writes are confirmed before the fault, and 200 after it.
   harm: disruptive
 - id: WB-115
-  capability: Kept
-  title: Every accepted background job finishes on time and exactly once, even if a worker crashes or a new version is released.
+  capability: Customer data
+  title: Every accepted background job finishes on time and exactly once, even if a worker crashes or a new version is deployed.
   source: general
   priority: P0
   evidence: >-
@@ -206,8 +206,8 @@ requirements:
   limit_in_words: Each accepted job is done within 60 s. No job is lost or done twice.
   harm: disruptive
 - id: WB-116
-  capability: Kept
-  title: Customers stay signed in when a pod is killed or a new version is released.
+  capability: Customer data
+  title: Customers stay signed in when a pod is killed or a new version is deployed.
   source: general
   priority: P1
   evidence: >-
@@ -217,7 +217,7 @@ requirements:
   limit_in_words: No customer is signed out.
   harm: disruptive
 - id: WB-118
-  capability: Not interrupted
+  capability: Availability
   title: A dependency that is slow or down does not take the website with it.
   source: general
   priority: P1
@@ -233,7 +233,7 @@ requirements:
 
 # ------------------------------------------------------------------ Large enough
 - id: WB-109
-  capability: Large enough
+  capability: Autoscaling
   title: The website scales up when demand rises, and scales down again afterwards.
   source: general
   priority: P2

@@ -36,7 +36,12 @@ class Promise:
     # If one scenario tests several promises: phrases from the Then steps that check this one.
     judged_by: Sequence[str] = ()
     untested: str = ""  # what `tests` do not cover
-    limit_in_words: str = ""  # for the manual; the words of `limit` never change, because results.json exports it
+    limit_in_words: str = ""  # for people; the words of `limit` never change, because results.json exports it
+
+    @property
+    def shown_limit(self) -> str:
+        """The limit as the report and the manual show it, or "" if the promise has none."""
+        return self.limit_in_words or ("" if self.limit == "none" else self.limit)
 
 
 @dataclass(frozen=True, slots=True)

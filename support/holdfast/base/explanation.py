@@ -6,8 +6,8 @@ console, the report and the exports read its fields. Only this module writes lab
     The website was not served again in time.                     headline
     Cause:     web-0 is not ready                                 causes
     Seen:      down for 41 s; 12 requests failed                  observations
-    Promised:  30 s                                               details
-    Change:    [one-replica] Run at least two replicas.           advice
+    Expected:  30 s                                               details
+    Fix:       [one-replica] Run at least two replicas.           advice
                kubectl scale deployment web --replicas 2
 """
 
@@ -25,14 +25,12 @@ CAUSE = "Cause"
 SEEN = "Seen"
 MEANWHILE = "Meanwhile"
 TIMELINE = "Timeline"
-REMEDY = "Remedy"
-CHANGE = "Change"
-PROVE = "Prove"
+FIX = "Fix"  # of a remedy, and of a change in the advice
+RUN_AGAIN = "Run again"
 LOOK_AT = "Look at"
 # The labels of details that several modules add or look up.
-PROMISED = "Promised"
+EXPECTED = "Expected"
 LAST_ERROR = "Last error"
-WHY = "Why"  # what summaries call a cause
 BEFORE = "Before"
 ALSO = "Also"
 AFTERWARDS = "Afterwards"
@@ -151,9 +149,9 @@ class Advice:
 
     def entries(self) -> list[Detail]:
         """Return the advice as labelled entries, which form the end of a failure's message."""
-        entries = [change.entry(CHANGE) for change in self.changes]
+        entries = [change.entry(FIX) for change in self.changes]
         if self.prove:
-            entries.append(Detail(PROVE, self.prove))
+            entries.append(Detail(RUN_AGAIN, self.prove))
         entries.extend(place.entry(LOOK_AT) for place in self.look_at)
         return entries
 
@@ -272,7 +270,7 @@ class Explanation:
         entries.extend(self.details)
         if self.timeline:
             entries.append(Detail(TIMELINE, render_timeline(self.timeline)))
-        entries.extend(Detail(REMEDY, remedy) for remedy in self.remedies)
+        entries.extend(Detail(FIX, remedy) for remedy in self.remedies)
         entries.extend(self.notes)
         return entries
 

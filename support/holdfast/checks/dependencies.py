@@ -176,7 +176,7 @@ def _describe_remaining_failures(incident: Incident, dependency: Dependency, lim
             return f"requests from outside the cluster go on failing{served_inside}"
     if incident.measure(traffic.leading, recovery).evidence.relapses.count > 1:
         return f"requests go on failing although the {dependency.noun} is back"
-    return f"the website stays broken although its {dependency.noun} is back"
+    return f"the website keeps failing although its {dependency.noun} is back"
 
 
 def _await_store_recovery(incident: Incident, dependency: Dependency) -> Moment:
@@ -236,7 +236,7 @@ def assert_website_not_restarted(world: World) -> None:
     if not incident.traffic.fault_watch.given_up:
         incident.settle()
     no_restarts: ComplaintMatcher[list[str]] = without_complaints("no pod restarted or replaced", list)
-    expect(_describe_restarts(world), no_restarts, "An instance of the website did not keep running")
+    expect(_describe_restarts(world), no_restarts, "A pod of the website did not keep running")
     traffic, dependency = incident.traffic, world.things.find(Dependency)
     if not dependency:
         return

@@ -62,7 +62,7 @@ def fixes(findings: Iterable[Finding], running: Container[str] | None = None) ->
         lines.extend(f"    {line}" for line in change.copy.splitlines())
         if tags:
             command = holdfast_test("--tags", " or ".join(tags))
-            lines.append(f"To prove it: `{command}`.")
+            lines.append(f"To test the fix: `{command}`.")
         separator = "\n" if change.copy else " "
         paragraphs.append(separator.join(lines))
     return paragraphs

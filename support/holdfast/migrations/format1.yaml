@@ -24,14 +24,14 @@ retired_tags:
 profile_base:
   promises: [jewelry-shop]
   workloads:
-    application: {health: /health/, reaches: [database, cache, cache watcher]}
+    application: {health: /health/, reaches: [database, cache, cache sentinel]}
     front: {health: /nginx-health, reaches: [application]}
-    background worker: {reaches: [database, cache, cache watcher]}
-    scheduler: {reaches: [database, cache, cache watcher]}
+    background worker: {reaches: [database, cache, cache sentinel]}
+    scheduler: {reaches: [database, cache, cache sentinel]}
   postgres:
     database: {account: {table_schema: probe}, patroni: {}, reaches: [database]}
   redis:
-    cache: {reaches: [cache, cache watcher], sentinel: {reaches: [cache, cache watcher]}}
+    cache: {reaches: [cache, cache sentinel], sentinel: {reaches: [cache, cache sentinel]}}
   web:
     shop: {workloads: [front, application]}
   own: {served_by_header: true, drafts: true, jobs: true, receipts: true, gold_price: true, export: true, web_sign_in: true}
@@ -104,4 +104,4 @@ profile_keys:
   expected: expected
 
 # Old workload name -> today's, in configuration.secrets.
-profile_parts: {django: application, nginx: front, worker: background worker, watcher: cache watcher}
+profile_parts: {django: application, nginx: front, worker: background worker, watcher: cache sentinel}

@@ -23,7 +23,8 @@ _CURRENT_LABELS = {
     "Seen": labels.SEEN,
     "Meanwhile": labels.MEANWHILE,
     "Timeline": labels.TIMELINE,
-    "Remedy": labels.REMEDY,
+    "Remedy": labels.FIX,
+    "Promised": labels.EXPECTED,
     "Before": labels.BEFORE,
     "Also": labels.ALSO,
     "Afterwards": labels.AFTERWARDS,
@@ -62,13 +63,13 @@ def parse_message(message: str) -> Explanation:
                 ledger_entries.append(clause)
             else:
                 fields.setdefault("observations", []).append(clause)
-    details = _take_until(entries, labels.REMEDY)
+    details = _take_until(entries, labels.FIX)
     if details and details[-1].label == labels.TIMELINE and (timeline := _parse_timeline(details[-1].text)):
         fields["timeline"] = timeline
         details.pop()
     if ledger_entries:
         details.append(Detail("Ledger", "; ".join(ledger_entries)))
-    remedies = [_AROUND_REMEDY.sub("", remedy) for remedy in _take_leading(entries, labels.REMEDY)]
+    remedies = [_AROUND_REMEDY.sub("", remedy) for remedy in _take_leading(entries, labels.FIX)]
     fields["notes"] = [*entries, *fields.get("notes", ())]
     return Explanation(
         headline,

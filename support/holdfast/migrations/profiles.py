@@ -41,7 +41,27 @@ def convert_profile(body: Any, file: Path) -> tuple[Any, str]:
             for promise, limit in body["limits"].items()
         }
         body = body | {"limits": limits}
-    return body, warning
+    return _rename_sentinels(body), warning
+
+
+def _rename_sentinels(body: dict[str, Any]) -> Any:
+    """Return a profile that calls the Sentinels of the store NAME "NAME sentinel", instead of "NAME watcher"."""
+    stores = body.get("redis")
+    if not isinstance(stores, dict):
+        return body
+    new_names = {}
+    for name, store in stores.items():
+        if isinstance(store, dict) and store.get("sentinel"):
+            new_names[f"{name} watcher"] = f"{name} sentinel"
+
+    def rename(value: Any) -> Any:
+        if isinstance(value, dict):
+            return {rename(key): rename(item) for key, item in value.items()}
+        if isinstance(value, list):
+            return [rename(item) for item in value]
+        return new_names.get(value, value) if isinstance(value, str) else value
+
+    return rename(body) if new_names else body
 
 
 def moved_profile(path: str) -> Path | None:

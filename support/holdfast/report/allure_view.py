@@ -11,7 +11,7 @@ from itertools import takewhile
 from pathlib import Path
 from typing import Any
 
-from holdfast.base.explanation import labelled
+from holdfast.base.explanation import RUN_AGAIN, labelled
 from holdfast.base.paths import NO_SYSTEM
 from holdfast.report.attempts import CONFIG_DIGEST_LABEL, SETTINGS_LABEL
 from holdfast.report.labels import (
@@ -28,7 +28,7 @@ from holdfast.report.verdict import RED, RERUN_COMMAND_LABEL
 CATEGORY_LABEL = "concerns"  # the result label that holds `AllureOutcome.category`
 
 _CATEGORY_NAMES = {
-    "product": "Broken promises",
+    "product": "Failed: a promise is broken",
     "verdict": "Inconclusive: too little evidence",
     "platform": "Inconclusive: the cluster or the host failed",
     "suite": "Inconclusive: an error in a step, hook or clean-up",
@@ -120,7 +120,7 @@ def _trace_footer(result: dict[str, Any]) -> str:
     details = result.get("statusDetails", {})
     lines = []
     if (command := labels.get(RERUN_COMMAND_LABEL, "")) not in details.get("message", ""):
-        lines.append(labelled("Run again", command))
+        lines.append(labelled(RUN_AGAIN, command))
     category = labels.get(CATEGORY_LABEL) or _CATEGORY_BY_STATUS.get(result.get("status", ""), "")
     if name := _CATEGORY_NAMES.get("flaky" if details.get("flaky") else category):
         lines.append(labelled("Category", name))

@@ -78,7 +78,7 @@ def render(
     blocks += _render_script_tables(entries, document)
     for capability, group in groupby(entries, key=lambda entry: entry.capability):
         rows = "".join(_render_promise_row(entry, proofs) for entry in group)
-        heading = "<tr><th>Id</th><th>Promise</th><th>Last result</th><th>Broken on purpose</th></tr>"
+        heading = "<tr><th>Id</th><th>Promise</th><th>Last result</th><th>Sabotages</th></tr>"
         blocks.append(f"<h2>{_escape(capability)}</h2><table>{heading}{rows}</table>")
     entries_by_id = {entry.id: entry for entry in entries}
     for (system, group), items in groupby(document, key=lambda item: (item.system, item.group)):

@@ -60,8 +60,8 @@ _LINKS = (
 _NEAR_LIMIT_RATIO = 0.8  # an outage that exceeds this fraction of its limit gets a recommendation
 _FORMULA = re.compile(r" \([^()]* \+ [^()]*\)$")  # how a recovery time adds up; the attachments show it
 _NOT_RECORDED = "not recorded"
-_PARTIAL_RUN_NOTE = """Not every check was selected. A whole run adds those that fit this platform, skips the others,
-and breaks things on purpose."""
+_PARTIAL_RUN_NOTE = """Not every check was selected. A full run adds those that fit this platform, skips the others,
+and injects faults."""
 _VERDICT_LEGEND = """<b>Kept</b>: every check of the promise passed. <b>Partly checked</b>: those that ran passed;
 others did not run. <b>Broken</b>: a check showed that it does not hold. <b>Inconclusive</b>: a check could not tell.
 <b>Skipped</b> and <b>not run</b>: nothing was checked."""
@@ -84,7 +84,7 @@ def render(
         render_overview(run, issues),
         *render_cards(run, issues, "failed"),
         *render_cards(run, issues, "broken"),
-        section("Keep in mind", [bullets(map(render_message, run.caveats))]),
+        section("Notes", [bullets(map(render_message, run.caveats))]),
         section("What passed", [render_survived_faults(run), render_other_passes(run)]),
         section("Test scripts", _render_per_target(run, lambda subject: render_scripts(run, subject))),
         section("Downtime of each fault", _render_downtime(run, changes)),
@@ -94,7 +94,7 @@ def render(
         section("What was skipped, and why", _render_per_target(run, lambda subject: _render_skipped(run, subject))),
         section("Coverage", _render_per_target(run, lambda subject: _render_coverage(run, subject))),
         section("Response times", [measurements.render_latencies(latencies)]),
-        section("What the system used", [measurements.render_usage(usage or RunUsage())]),
+        section("CPU and memory", [measurements.render_usage(usage or RunUsage())]),
         section(
             "About this run",
             [_render_run_details(run), f'<p class="soft">{_VERDICT_LEGEND}</p>', f'<p class="soft">{_DISCLAIMER}</p>'],
@@ -170,7 +170,7 @@ def _render_downtime(run: RunReport, changes: RunComparison) -> list[str]:
         return [f'<p class="soft">{fault_impact.MEASUREMENT_NOTE}</p>', *tables]
     if any(result.is_disruptive for result in run.verdict.checks):
         return ["<p>Not measured: no customers were observed through a failure in this run.</p>"]
-    return ["<p>Not measured: nothing was broken on purpose in this run.</p>"]
+    return ["<p>Not measured: no fault was injected in this run.</p>"]
 
 
 def _render_changes(run: RunReport, changes: RunComparison) -> str:
@@ -185,7 +185,7 @@ def _render_changes(run: RunReport, changes: RunComparison) -> str:
             continue
         result = check.result
         target = f" ({run.target_name_of(result)})" if len(run.subjects) > 1 else ""
-        status = "Green now, but red" if check.verdict == "kept" else "Also red"
+        status = "Passed now, but not" if check.verdict == "kept" else "Did not pass now, nor"
         item = link(result, escape_text(f"{status} in an earlier attempt: {result.name}{target}"))
         item += render_promise_ids(result.promises)
         for attempt in check.failed_attempts:
@@ -243,10 +243,10 @@ def _render_promises(run: RunReport, subject: str) -> str:
 def _promise_cells(report: PromiseReport) -> Sequence[str]:
     """Return the HTML cells of a promise's table row: its title, its limit and its verdict."""
     promise = report.promise
-    limit = "" if promise.limit == "none" else escape_text(promise.limit)
+    limit = escape_text(promise.shown_limit)
     if report.overridden_limits:
-        default_limit = small(f"Usually: {limit}") if limit else ""
-        agreed_limit = escape_text(f"Agreed here: {report.overridden_limits}.")
+        default_limit = small(f"Default: {limit}") if limit else ""
+        agreed_limit = escape_text(f"Set by the profile: {report.overridden_limits}.")
         limit = f"<b>{agreed_limit}</b>{default_limit}"
 
     statuses = [result.status for result in report.judged.results]

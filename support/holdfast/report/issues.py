@@ -8,12 +8,11 @@ from dataclasses import dataclass, replace
 from holdfast.base.explanation import (
     AFTERWARDS,
     CAUSE,
+    EXPECTED,
+    FIX,
     KNOWN,
     MEANWHILE,
-    PROMISED,
-    REMEDY,
     SEEN,
-    WHY,
     Advice,
     Detail,
     Explanation,
@@ -84,7 +83,7 @@ def _build_issue(results: Sequence[ScenarioResult]) -> Issue:
     first = results[0]
     explanation = first.explanation
     observations = list(explanation.observations) or explanation.texts(SEEN)[:1]  # or those of a quoted error
-    remedies = explanation.texts(REMEDY)
+    remedies = replace(explanation, advice=Advice()).texts(FIX)  # also those of a quoted error
 
     reasons = dict.fromkeys(_fit_on_one_line(reason) for reason in _reasons(explanation, observations))
     commands = dict.fromkeys(result.explanation.advice.prove or result.rerun_command for result in results)
@@ -121,7 +120,7 @@ def _likely_causes(explanation: Explanation, observations: Sequence[str]) -> lis
 def _symptoms(explanation: Explanation, observations: Sequence[str]) -> list[str]:
     """Return what adds to the headline: the request or error, the main observations, and later failures."""
     context = explanation.context if explanation.texts(SEEN) else explanation.body()
-    symptoms = [entry.inline() for entry in context[:1] if entry.label not in (REMEDY, PROMISED, CAUSE)]
+    symptoms = [entry.inline() for entry in context[:1] if entry.label not in (FIX, EXPECTED, CAUSE)]
     if new_observations := [text for text in observations if text not in explanation.headline]:
         symptoms.append("; ".join(_pick_varied_observations(new_observations)))
     symptoms += [note.inline() for note in explanation.notes if note.label == AFTERWARDS]
@@ -135,7 +134,7 @@ def _reasons(explanation: Explanation, observations: Sequence[str]) -> list[Deta
     ]
     observed = [Detail(SEEN, "; ".join(_pick_varied_observations(new_observations)))] if new_observations else []
     known = [Detail(KNOWN, defect) for defect in explanation.texts(KNOWN)]
-    causes = [Detail(WHY, cause) for cause in explanation.texts(CAUSE)]
+    causes = [Detail(CAUSE, cause) for cause in explanation.texts(CAUSE)]
 
     if causes:
         # The diagnosis may only have found what the fault did, or what went wrong after it.
@@ -145,7 +144,7 @@ def _reasons(explanation: Explanation, observations: Sequence[str]) -> list[Deta
 
     if not explanation.texts(SEEN):
         first_entry = replace(explanation, advice=Advice()).entries()[:1]
-        observed = [entry for entry in first_entry if entry.label not in (KNOWN, REMEDY)]
+        observed = [entry for entry in first_entry if entry.label not in (KNOWN, FIX)]
     meanwhile = [Detail(MEANWHILE, event) for event in explanation.meanwhile[:_MAX_MEANWHILE]]
     return [*known, *observed, *meanwhile]
 

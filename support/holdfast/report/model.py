@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import Literal, get_args
 
 from holdfast.base.catalogue import Promise, promises
+from holdfast.base.english import counted
 from holdfast.facts.commands import CommandRecord, read_commands
 from holdfast.facts.inferences import Inference, read_inferences
 from holdfast.facts.requests import RequestFigures, requests_of
@@ -172,9 +173,9 @@ class RunReport:
         rerun = [check for check in self.checks if check.failed_attempts]
         if not rerun or not self.ended:
             return ""
-        checks = "1 check was" if len(rerun) == 1 else f"{len(rerun)} checks were"
+        checks, were = counted(len(rerun), "check"), "was" if len(rerun) == 1 else "were"
         rest = " The others were not run again." if len(rerun) < len(self.verdict.checks) else ""
-        return f"{checks} red in an earlier attempt and run again, last on {format_utc_date(self.ended)}.{rest}"
+        return f"{checks} did not pass at first, and {were} run again, last on {format_utc_date(self.ended)}.{rest}"
 
     def faults_behind(self, results: Sequence[ScenarioResult]) -> list[str]:
         """Return the descriptions of the faults that broke a promise in these results.
@@ -310,16 +311,16 @@ def build_run_report(
         images = environment.get(IMAGES_PROPERTY_PREFIX + subject_id, "").replace(",", " ").split()
         subjects[subject_id] = replace(subject, images=images)
     promise_reports = []
-    counted: set[tuple[str, str, str]] = set()
+    covered: set[tuple[str, str, str]] = set()
     for judged in verdict.judged:
         promise = catalogue.get(judged.id) or Promise(judged.id, judged.id)
         promise_reports.append(PromiseReport(promise, subjects[judged.subject], judged))
-        counted.update(_result_key(result) for result in judged.results)
+        covered.update(_result_key(result) for result in judged.results)
     return RunReport(
         verdict,
         subjects,
         promise_reports,
-        [check for check in checks if _result_key(check.result) in counted or check.outages],
+        [check for check in checks if _result_key(check.result) in covered or check.outages],
         versions={name: environment[name] for name in _VERSION_PROPERTIES if name in environment},
         id=environment.get("run", ""),
         context=environment.get("context", "").partition(", because ")[0],  # runner/lifecycle.py appends the reason

@@ -21,7 +21,7 @@ from holdfast.facts.outages import (
 from holdfast.report.labels import STABLE_TEXT_PARAMETER
 from holdfast.report.verdict import ScenarioResult, parse_result, promises_of_step, read_raw_results
 
-OUTAGE = "Outage"  # the label of an outage's line on the console
+DOWNTIME = "Downtime"  # the label of an outage's line on the console and in the report
 
 
 @dataclass(frozen=True, slots=True)
@@ -207,4 +207,4 @@ def outage_console_line(fault_outage: FaultOutage) -> str:
     downtime = f"{outage.who}{_outage_suffix(outage)}: {describe_outage(outage, 'down for ')}"
     if outage.promised is not None:
         downtime += f", promised {outage.promised:g} s"
-    return labelled(OUTAGE, "; ".join([downtime, *fault_outage.remarks]))
+    return labelled(DOWNTIME, "; ".join([downtime, *fault_outage.remarks]))

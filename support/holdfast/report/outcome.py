@@ -23,8 +23,8 @@ from holdfast.base.explanation import (
     AFTERWARDS,
     ALSO,
     CAUSE,
+    FIX,
     MEANWHILE,
-    REMEDY,
     SEEN,
     Advice,
     Complaint,
@@ -270,7 +270,7 @@ def with_advice(outcome: AllureOutcome, advice: Advice, attached: Sequence[str])
     explanation = outcome.explanation
     if advice.changes or explanation.advice.changes:
         advice = Advice(advice.changes, advice.prove)
-    elif isinstance(outcome.error, Refusal | KeyboardInterrupt) or explanation.texts(REMEDY):
+    elif isinstance(outcome.error, Refusal | KeyboardInterrupt) or explanation.texts(FIX):
         advice = Advice()
     else:
         advice = Advice(look_at=(*_suggest_evidence(outcome, attached), *advice.look_at))

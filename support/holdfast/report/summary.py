@@ -8,7 +8,7 @@ from collections.abc import Iterator, Sequence
 
 import httpx
 
-from holdfast.base.explanation import CHANGE, LOOK_AT
+from holdfast.base.explanation import FIX, LOOK_AT, RUN_AGAIN
 from holdfast.facts.outages import describe_outage
 from holdfast.facts.redaction import redact, replace_control_characters
 from holdfast.report.changes import ResultChange
@@ -62,7 +62,7 @@ def summary(run: RunReport, changes: Sequence[ResultChange] = ()) -> str:
 
     blocks += [
         _table_lines(("Fault", "Downtime", "Limit", "In time", "Confirmed writes"), list(_outage_rows(run))),
-        _table_lines(("Restore of the backup", "Result", "Promised", "Verdict"), restore_rows(run)),
+        _table_lines(("Restore of the backup", "Result", "Limit", "Verdict"), restore_rows(run)),
         _table_lines(("Test script", "Verdict", "Results"), list(_script_rows(run))),
         _skipped_lines(run),
     ]
@@ -120,11 +120,11 @@ def _issue_blocks(issue: Issue, run: RunReport) -> Iterator[list[str]]:
         scenarios.append(f"and {len(issue.results) - _MAX_SCENARIOS} more")
     steps = [f"Step: {first.decisive_step.text}"] if first.decisive_step else []
     yield [f"- {escape_markdown(line)}" for line in (*scenarios, *faults, *steps, *issue.causes)]
-    for label, suggestions in ((CHANGE, advice.changes), (LOOK_AT, advice.look_at)):
+    for label, suggestions in ((FIX, advice.changes), (LOOK_AT, advice.look_at)):
         for suggestion in suggestions:
             yield [f"{label}: {escape_markdown(suggestion.text)}", *_code_block(suggestion.copy)]
     if advice.prove:
-        yield ["Prove it:" if advice.changes else "Run it again:", *_code_block(advice.prove)]
+        yield [f"{RUN_AGAIN}:", *_code_block(advice.prove)]
 
 
 def _code_block(code: str) -> list[str]:

@@ -174,7 +174,7 @@ def catalogue_page(verdict: RunVerdict | None, run_name: str) -> str:
                 promise.id,
                 promise.title,
                 f"{promise.system}: {promise.capability}",
-                promise.limit,
+                promise.shown_limit,
                 promise.source,
                 names.get(promise.id, []),
                 promise_results,

@@ -9,10 +9,10 @@ workloads:
     service: "django-service:80,8000"
     port: 8000
     health: /health/
-    reaches: [database, cache, cache watcher]
+    reaches: [database, cache, cache sentinel]
   front: {deployment: nginx, replicas: {at_least: 2}, service: "nginx-service:80", port: 8080, health: /nginx-health, reaches: [application]}
-  background worker: {deployment: celery-worker, replicas: 2, reaches: [database, cache, cache watcher]}
-  scheduler: {deployment: celery-beat, reaches: [database, cache, cache watcher]}
+  background worker: {deployment: celery-worker, replicas: 2, reaches: [database, cache, cache sentinel]}
+  scheduler: {deployment: celery-beat, reaches: [database, cache, cache sentinel]}
 postgres:
   database:
     statefulset: jewelry-shop-db
@@ -41,14 +41,14 @@ redis:
     service: redis
     password: redis-secrets/password
     volume: {claim: data, size: 256Mi, path: /var/lib/redis}
-    reaches: [cache, cache watcher]
+    reaches: [cache, cache sentinel]
     sentinel:
       statefulset: redis-sentinel
       replicas: 3
       quorum: 2
       service: [sentinel, redis-sentinel]
       volume: {claim: data, size: 64Mi, path: /var/lib/redis}
-      reaches: [cache, cache watcher]
+      reaches: [cache, cache sentinel]
 web:
   shop: {url: "http://jewelry-shop.local", workloads: [front, application]}
 allow:
@@ -84,7 +84,7 @@ configuration:
       platform-password: [application, background worker, scheduler]
       readonly-password: []
       probe-password: []
-    redis-secrets: {password: [cache, cache watcher, application, background worker, scheduler]}
+    redis-secrets: {password: [cache, cache sentinel, application, background worker, scheduler]}
 own:
   platform_admin: {user: platform, secret: app-secrets/PLATFORM_ADMIN_PASSWORD}
   reader: {user: jewelry_readonly, secret: postgres-secrets/readonly-password, database: jewelry_shop}

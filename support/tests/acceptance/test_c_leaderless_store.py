@@ -26,4 +26,4 @@ def test_the_stores_own_checkers_decide_the_verdict(run, tmp_path, settings, cod
     ran = run(HOLDFAST, "test", "--name", "multi-primary database crashes", "--name", "primary database hangs", env=env)
     assert ran.code == code, ran.problem
     assert words in ran.text
-    assert "it has no leader" in ran.text
+    assert "it has no primary" in ran.text

@@ -9,7 +9,7 @@ from hamcrest import equal_to
 
 from holdfast.base.errors import Broken
 from holdfast.base.expect import expect
-from holdfast.base.explanation import PROMISED, look_at
+from holdfast.base.explanation import EXPECTED, look_at
 
 
 def test_a_matching_value_passes() -> None:
@@ -22,7 +22,7 @@ def test_the_failure_message_starts_with_the_reason() -> None:
     explanation = broken.value.explanation
     assert explanation.headline == "There are not three rings."
     assert explanation.observations == ("was 2",)
-    assert explanation.texts(PROMISED) == ["3"]
+    assert explanation.texts(EXPECTED) == ["3"]
     assert explanation.advice == look_at("attachment stock")
 
 

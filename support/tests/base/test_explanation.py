@@ -9,7 +9,7 @@ import pytest
 from holdfast.base.cleaning import CleanUpFailed, CleanupResult, raise_cleanup_errors
 from holdfast.base.errors import AccessDenied, Broken, ExitCode, Refusal, Skipped, Unknown, explanation_of
 from holdfast.base.expect import expect
-from holdfast.base.explanation import LAST_ERROR, REMEDY, Advice, Detail, Explanation, Final, Suggestion
+from holdfast.base.explanation import FIX, LAST_ERROR, Advice, Detail, Explanation, Final, Suggestion
 from holdfast.base.matchers.base import ComplaintMatcher, without_complaints
 from holdfast.base.ownership import NotOwned
 from holdfast.base.timeline import TimelineEntry
@@ -26,7 +26,7 @@ FULL = Explanation(
     context=[Detail("Action", "GET /")],
     meanwhile=["the disk is full"],
     observations=["503 (a; b)", "slow"],
-    details=[Detail("Promised", "200"), Detail("", "a bare line")],
+    details=[Detail("Expected", "200"), Detail("", "a bare line")],
     timeline=[TimelineEntry(0.0, "up"), TimelineEntry(2.5, "down", after_gap=True)],
     remedies=["Wait."],
     notes=[Detail("Also", "Data is lost.")],
@@ -39,15 +39,15 @@ Cause:     web-0 is not ready
 Action:    GET /
 Meanwhile: the disk is full
 Seen:      503 (a; b); slow
-Promised:  200
+Expected:  200
 a bare line
 Timeline:  0.0 s up | … | 2.5 s down
-Remedy:    Wait.
+Fix:       Wait.
 Also:      Data is lost.
-Change:    [a] Scale.
+Fix:       [a] Scale.
            spec:
              replicas: 2
-Prove:     holdfast test
+Run again: holdfast test
 Look at:   logs"""
 
 
@@ -57,7 +57,7 @@ def test_every_field_is_rendered_in_its_place():
 
 @pytest.mark.parametrize("error_class", [Broken, Unknown, Skipped, AssertionError, RuntimeError])
 def test_a_plain_string_stays_as_it_is_and_its_labels_mean_nothing(error_class):
-    lines = ["Look at:   the log", "Seen: no answer", "Remedy: Start it."]
+    lines = ["Look at:   the log", "Seen: no answer", "Fix: Start it."]
     text = "\n".join(["It is down.", *lines])
     error = error_class(text)
     assert error.args == (text,)
@@ -145,5 +145,5 @@ def test_a_wait_keeps_the_fields_of_its_last_error():
 def test_failed_clean_ups_keep_the_remedies_and_advice_of_each():
     with pytest.raises(CleanUpFailed) as raised:
         raise_cleanup_errors([CleanupResult("close", 0, OSError("gone")), CleanupResult("drop", 0, Unknown(FULL))])
-    assert raised.value.explanation.texts(REMEDY) == ["Wait."]
+    assert raised.value.explanation.texts(FIX)[0] == "Wait."
     assert raised.value.explanation.advice == FULL.advice

@@ -10,7 +10,7 @@ from hamcrest import equal_to
 from holdfast.base.english import format_value, the
 from holdfast.base.errors import Broken, Unknown, explanation_of, full_messages_of
 from holdfast.base.expect import expect
-from holdfast.base.explanation import PROMISED
+from holdfast.base.explanation import EXPECTED
 from holdfast.base.matchers import without_complaints
 from holdfast.base.shortening import TRUNCATION_NOTE
 from holdfast.base.timeline import TimelineEntry
@@ -99,7 +99,7 @@ def test_a_matcher_of_hamcrest_shows_no_repr_either() -> None:
     with pytest.raises(Broken) as raised:
         expect(["a", "b"], equal_to([]), "Pods are left")
     assert raised.value.explanation.observations == ("was a, b",)
-    assert raised.value.explanation.texts(PROMISED) == ["none"]
+    assert raised.value.explanation.texts(EXPECTED) == ["none"]
 
 
 @pytest.mark.parametrize("before", range(200, 240, 4))

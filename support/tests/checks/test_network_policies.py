@@ -105,7 +105,7 @@ def attempt(
     )
 
 
-WATCHER = network_policies.CallingContainer("the watcher", "cache watcher", "shop", "redis-sentinel-0")
+WATCHER = network_policies.CallingContainer("the watcher", "cache sentinel", "shop", "redis-sentinel-0")
 OUTSIDER = network_policies.CallingContainer("a probe pod", "", "elsewhere", "stranger-1")
 INSIDER = network_policies.CallingContainer("a probe pod inside the namespace", "", "shop", "stranger-2")
 OK, SILENT, UNTRIED = ConnectionOutcome.ANSWERED, ConnectionOutcome.BLOCKED, ConnectionOutcome.INVALID
@@ -120,8 +120,8 @@ OK, SILENT, UNTRIED = ConnectionOutcome.ANSWERED, ConnectionOutcome.BLOCKED, Con
             "the application cannot reach the cache: django-a -> redis-0:6379: no",
         ),
         (
-            [attempt(SILENT, caller=WATCHER, part="cache watcher")],
-            "watchers cannot reach each other: redis-sentinel-0 -> ",
+            [attempt(SILENT, caller=WATCHER, part="cache sentinel")],
+            "sentinels cannot reach each other: redis-sentinel-0 -> ",
         ),
         ([attempt(OK, "HTTP/1.1 400")], "the application cannot reach the cache"),
         ([attempt(OK, seconds=3.5)], "is late"),
@@ -186,7 +186,7 @@ def test_each_workloads_connections_follow_from_the_profile() -> None:
         part: {destination.part for destination in network_policies._required_destinations(system, part, {})}
         for part in SHOP.entries
     }
-    assert needed["application"] == {network_policies.DNS_SERVICE, "database", "cache", "cache watcher"}
+    assert needed["application"] == {network_policies.DNS_SERVICE, "database", "cache", "cache sentinel"}
     assert needed["front"] == {network_policies.DNS_SERVICE, "application"}
     assert needed["database"] == {
         network_policies.DNS_SERVICE,
@@ -195,7 +195,7 @@ def test_each_workloads_connections_follow_from_the_profile() -> None:
         "database",
     }
     closed = {destination.part for destination in network_policies._store_targets(system)}
-    assert closed == {"database", network_policies.SUPERVISOR, "cache", "cache watcher"}
+    assert closed == {"database", network_policies.SUPERVISOR, "cache", "cache sentinel"}
     assert {destination.endpoint.name for destination in network_policies._application_targets(system)} >= {
         "django-service.jewelry-shop:80",
         "django-service.jewelry-shop:8000",

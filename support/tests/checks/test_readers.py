@@ -239,7 +239,7 @@ def test_a_claim_is_read_with_its_pods_and_data_folders(memory: Memory) -> None:
     [
         ("database", ["/var/lib/postgresql/data/pgroot", "/var/lib/postgresql/data/pgroot/pg_wal"]),
         ("cache", ["/var/lib/redis"]),
-        ("cache watcher", ["/var/lib/redis"]),
+        ("cache sentinel", ["/var/lib/redis"]),
     ],
 )
 def test_every_store_reports_its_data_directory(memory: Memory, part: str, folders: list[str]) -> None:

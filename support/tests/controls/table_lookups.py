@@ -93,7 +93,7 @@ _RULES = HpaRules(VIEW, SHOP)
 _ROOMY = RedisMemory("redis-0", 0, "allkeys-lru", 32_000_000, 2_000_000)
 _BACKUP = LatestBackup("nightly", timedelta(hours=24), timedelta(hours=25))
 _KEPT_WAL = WalRetention([("db_1", False)], limit=512, wal_keep_size=128, volume=1024)
-_NEEDED = [attempt(OK), attempt(OK, caller=WATCHER, part="cache watcher")]
+_NEEDED = [attempt(OK), attempt(OK, caller=WATCHER, part="cache sentinel")]
 _TWO_MASTERS = replace(CACHE, servers=[server(0, "master"), server(1, "master"), server(2, "slave")])
 _NO_COPY_WAITED_FOR = replace(DATABASE, replication=replication(sync_state="async"))
 

@@ -129,7 +129,7 @@ def kept(basket: HttpResponse = BASKET) -> SavedSessionData:
 
 PAGE, SIGN_IN_PAGE = replace(OK, text="dashboard of e"), HttpResponse("GET", "/dashboard/", 302, "")
 
-PARTS = ("application", "front", "background worker", "scheduler", "cache watcher")
+PARTS = ("application", "front", "background worker", "scheduler", "cache sentinel")
 HALF_GONE = replace(STATE, pods=[], desired=0)
 NEW_POD = replace(POD, name="celery-beat-9", uid="u9")
 REPLACED: dict[str, Any] = {"installation.parts.state": replace(STATE, pods=[NEW_POD])}

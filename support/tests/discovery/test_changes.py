@@ -249,4 +249,4 @@ def test_a_stores_finding_is_proved_by_a_promise_of_that_store():
     (found,) = discover(api.cluster(), NS, "").components
     assert "--tags @PG-114`" in "".join(fixes(found.findings))
     assert "--tags @PG-114`" in "".join(fixes(found.findings, {"PG-114"}))
-    assert "To prove it" not in "".join(fixes(found.findings, {"PG-101"}))
+    assert "To test the fix" not in "".join(fixes(found.findings, {"PG-101"}))

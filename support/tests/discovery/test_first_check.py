@@ -148,7 +148,7 @@ def test_a_skipped_outage_spares_the_sentinels_too(opt_in: dict[str, str], monke
     checked = add_fault_list(check(api.cluster(), platform, "mine.yaml", profile), platform, "no observer")
     (line,) = [line for line in checked.faults if "all pods of sessions-sentinel" in line]
     assert ("SIGKILL" in line) is bool(opt_in)
-    assert ("store watcher: pods of sessions-sentinel" in checked.disruption_lines) is bool(opt_in), "\n".join(
+    assert ("store sentinel: pods of sessions-sentinel" in checked.disruption_lines) is bool(opt_in), "\n".join(
         checked.lines()
     )
     assert "store: pods of sessions" in checked.disruption_lines

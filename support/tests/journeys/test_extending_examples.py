@@ -42,7 +42,7 @@ def test_the_step_fails_with_the_explanation_shown(lab: Lab, monkeypatch: pytest
     with pytest.raises(holdfast.Broken) as raised:
         page_mentions(context, "/", "rye")
 
-    assert str(raised.value.explanation) == example("Remedy: ").strip().replace("/prices", "/")
+    assert str(raised.value.explanation) == example("Fix: ").strip().replace("/prices", "/")
 
 
 def test_the_first_step_checks_the_status(lab: Lab, monkeypatch: pytest.MonkeyPatch) -> None:

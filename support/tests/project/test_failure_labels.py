@@ -16,7 +16,7 @@ FOLDERS = [
     *SUPPORT.glob("holdfast_examples/*/binding"),
 ]
 ALLOWED = {package_dir() / "base" / "explanation.py", package_dir() / "migrations" / "plain_text.py"}
-LABELS = "Seen|Cause|Why|Remedy|Meanwhile|Promised|Timeline|Last error|Also|Afterwards|Change|Prove|Look at"
+LABELS = "Seen|Cause|Fix|Meanwhile|Expected|Timeline|Last error|Also|Afterwards|Run again|Look at"
 # A known label, or any word that is padded to the column of the texts.
 LABEL = re.compile(rf"^\^?(?:{LABELS}):|^(?=.{{9}}  (?! ))[A-Z][a-z]+:  ", re.MULTILINE)
 
@@ -29,7 +29,7 @@ def lines_with_labels(source: str) -> list[int]:
     return [node.lineno for node in strings if node not in docstrings and LABEL.search(node.value)]
 
 
-@pytest.mark.parametrize("source", [r'x = f"{a}\nRemedy: {b}"', 'x.partition("Seen:")', 'x = f"Waited:    {a}"'])
+@pytest.mark.parametrize("source", [r'x = f"{a}\nFix: {b}"', 'x.partition("Seen:")', 'x = f"Waited:    {a}"'])
 def test_a_label_is_found(source):
     assert lines_with_labels(source) == [1]
 

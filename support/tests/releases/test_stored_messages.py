@@ -8,9 +8,17 @@ import pytest
 from holdfast.base.explanation import MEANWHILE, Explanation
 from holdfast.migrations.plain_text import parse_message
 from holdfast.report.verdict import parse_result, read_raw_results
-from support.tests.base.test_explanation import FULL, RENDERED
+from support.tests.base.test_explanation import FULL
+from support.tests.base.test_explanation import RENDERED as RENDERED_TODAY
 from support.tests.report.test_first_page import LOST, page, verdict, words_of
 from support.tests.report.test_stored_explanation import COMPLAINTS
+
+RENDERED = (
+    RENDERED_TODAY.replace("Fix:       [a]", "Change:    [a]")
+    .replace("Fix:       ", "Remedy:    ")
+    .replace("Run again: ", "Prove:     ")
+    .replace("Expected:  ", "Promised:  ")
+)
 
 
 @pytest.fixture
@@ -55,7 +63,7 @@ def test_stored_fields_are_not_replaced(read):
     [
         "",
         "\nExpected: 1\n     but: was 2\n",
-        "A.\nRemedy:    r\nSeen:      s\n  more\nCause:     c",
+        "A.\nFix:       r\nSeen:      s\n  more\nCause:     c",
         "A.\nTimeline:  x",
     ],
 )

@@ -37,7 +37,7 @@ def write_result(folder: Path, status: str, concerns: str = "") -> Path:
 @pytest.mark.parametrize(
     ("status", "concerns", "expected"),
     [
-        ("failed", "product", ["Broken promises"]),
+        ("failed", "product", ["Failed: a promise is broken"]),
         ("broken", "verdict", ["Inconclusive: too little evidence"]),
         ("broken", "", ["Inconclusive: an error in a step, hook or clean-up"]),
         ("skipped", "", ["Skipped, by reason"]),

@@ -81,10 +81,10 @@ def test_a_failure_in_an_earlier_attempt_of_the_run_is_reported(run):
     (red / "a-result.json").rename(results / "b-result.json")
     told = read_run(results, read_run_verdict(results))
     page = first_page.render(told, changes.compare_and_store(results))
-    sentence = "1 check was red in an earlier attempt and run again, last on 5 October 2024, 00:00 UTC."
+    sentence = "1 check did not pass at first, and was run again, last on 5 October 2024, 00:00 UTC."
     assert sentence in page.partition("<section>")[0]
     assert sentence in summary(told)
-    assert "Green now, but red in an earlier attempt: killed" in page
+    assert "Passed now, but not in an earlier attempt: killed" in page
     assert "4 October 2024, 00:00 UTC: Away for &lt;too&gt; long." in page
     assert [phrase for phrase in ("not been run here before", "first measurement") if phrase in page] == []
 
@@ -188,4 +188,4 @@ def test_a_limit_that_the_profile_has_changed_stands_beside_its_promise(run):
     stored["labels"] += [vars(label) for label in labels_of(scenario) if label.name.startswith(AGREED_LIMIT_PREFIX)]
     file.write_text(json.dumps(stored))
     page = first_page.render(read_run(file.parent, read_run_verdict(file.parent)))
-    assert "Agreed here: 1 second instead of 30 seconds." in page
+    assert "Set by the profile: 1 second instead of 30 seconds." in page

@@ -18,7 +18,7 @@ import yaml
 from prometheus_client.parser import text_string_to_metric_families
 
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.base.explanation import WHY, Advice, Explanation, Suggestion
+from holdfast.base.explanation import CAUSE, Advice, Explanation, Suggestion
 from holdfast.base.paths import shipped_dir
 from holdfast.commands.test import run
 from holdfast.facts import folders
@@ -115,7 +115,7 @@ def test_an_old_result_is_exported_with_its_cause_and_advice(play, tmp_path) -> 
     play(1, result("failed") | {"statusDetails": {"message": message}})
     document, _ = exported(tmp_path / "latest")
     (issue,) = document["issues"]
-    assert (issue["text"], issue["causes"]) == ("Away.", [f"{WHY}: no disk"])
+    assert (issue["text"], issue["causes"]) == ("Away.", [f"{CAUSE}: no disk"])
     assert issue["change"] == [{"text": "Run two.", "copy": "kubectl scale --replicas=2"}]
 
 

@@ -86,7 +86,7 @@ def test_usage_of_a_workload_is_summed_over_its_pods(tmp_path: Path) -> None:
     assert seen.samples == 1
     assert [(usage.part, usage.most_cores, usage.memory / 2**30) for usage in seen.parts] == [
         ("cache", 1.0, 1.0),
-        ("cache watcher", 0.0015, 1.0),
+        ("cache sentinel", 0.0015, 1.0),
         ("everything else", 0.0, 1.0),
         ("altogether", 1.0015, 3.0),
     ]

@@ -13,8 +13,8 @@ import pytest
 from holdfast.base.catalogue import Promise
 from holdfast.base.explanation import (
     AFTERWARDS,
+    EXPECTED,
     MEANWHILE,
-    PROMISED,
     Advice,
     Detail,
     Explanation,
@@ -89,7 +89,7 @@ def test_a_broken_promise_comes_first_with_its_cause_and_rerun_command() -> None
     rendered = words_of(page(KEPT, LOST))
     for words in (
         "1 of 2 scenarios failed Coverage: 2 of 2 promises checked Rings stay",
-        "Actual A ring is missing. 9 rings Cause nobody copies",
+        "Seen A ring is missing. 9 rings Cause nobody copies",
         "Run again holdfast test --context staging --tags @JS-2 Promise No <ring> is lost. JS-2",
     ):
         assert words in rendered
@@ -264,9 +264,9 @@ def test_two_checks_of_one_failure_are_told_apart() -> None:
 
 def test_missing_measurements_are_explained() -> None:
     rendered = page(KEPT)
-    assert "Not measured: nothing was broken on purpose" in rendered
+    assert "Not measured: no fault was injected" in rendered
     unmeasured = render(run_with(KEPT), usage=RunUsage(missing="the account may not <look>"))
-    assert "Not measured: nobody came often enough" in unmeasured
+    assert "Not measured: this run sent too few requests" in unmeasured
     assert "Not measured: the account may not &lt;look&gt;." in unmeasured
 
 
@@ -280,7 +280,7 @@ def test_the_full_run_command_is_shown_only_if_it_was_recorded(commands) -> None
             PROMISES,
         )
     )
-    assert "A whole run adds those that fit this platform" in rendered
+    assert "A full run adds those that fit this platform" in rendered
     assert re.findall("<pre>(.*?)</pre>", rendered) == commands
 
 
@@ -357,14 +357,14 @@ def unfolded_words(rendered: str) -> str:
     return words_of(re.sub("<details>.*?</details>", "", rendered, flags=re.S))
 
 
-@pytest.mark.parametrize(("details", "expected"), [([Detail(PROMISED, "200")], "200"), ([], "they get /news")])
+@pytest.mark.parametrize(("details", "expected"), [([Detail(EXPECTED, "200")], "200"), ([], "they get /news")])
 def test_a_card_marks_the_failing_step_and_compares_expected_with_actual(details, expected) -> None:
     steps = [ReportedStep(f"Given page {number}", "passed") for number in range(20)]
     steps += [ReportedStep("Then they get /news", "failed"), ReportedStep("And it is new", "skipped")]
     result = result_with(Explanation("No page.", observations=["was 404"], details=details), steps=steps)
     shown = unfolded_words(page(result))
     assert "✓ Given page 19 ✕ Then they get /news failed \u2013 And it is new not run" in shown
-    assert f"Expected {expected} Actual No page. was 404" in shown
+    assert f"Expected {expected} Seen No page. was 404" in shown
     assert "Given page 0" not in shown
 
 

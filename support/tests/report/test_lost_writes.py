@@ -6,7 +6,7 @@ import pytest
 
 from holdfast.base.explanation import labelled
 from holdfast.report.model import read_run
-from holdfast.report.outages import OUTAGE
+from holdfast.report.outages import DOWNTIME
 from holdfast.report.stored_explanation import explanation_in
 from holdfast.report.summary import summary
 from holdfast.report.verdict import RunVerdict
@@ -28,8 +28,8 @@ def ran(tmp_path_factory):
 
 def test_a_passing_scenario_shows_each_endpoint_and_its_success_streak(ran):
     streak = "the last 870 requests succeeded in a row, over 87 s"
-    assert labelled(OUTAGE, f"sales: down for 2.85 to 3.15 s, promised 30 s; {streak}") in ran.text
-    assert labelled(OUTAGE, "by proxy: down for 0.85 to 1.15 s, promised 30 s") in ran.text
+    assert labelled(DOWNTIME, f"sales: down for 2.85 to 3.15 s, promised 30 s; {streak}") in ran.text
+    assert labelled(DOWNTIME, "by proxy: down for 0.85 to 1.15 s, promised 30 s") in ran.text
     assert "| the database crashes: by proxy | 0.85 to 1.15 s | 30 s |" in ran.summary_md
 
 

@@ -15,7 +15,7 @@ import pytest
 from hamcrest import is_
 
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.base.explanation import WHY, Explanation
+from holdfast.base.explanation import CAUSE, Explanation
 from holdfast.base.settings import settings_from
 from holdfast.base.waiting import eventually
 from holdfast.commands.test import run
@@ -172,7 +172,7 @@ def test_the_chat_gets_its_own_markup() -> None:
         "Coverage: 2 of 2 promises checked.",
         "",
         "• A ring is missing.",
-        f"    {WHY}: nobody copies",
+        f"    {CAUSE}: nobody copies",
         "",
         "*Downtime*",
         "• the database | its machine crashes: 20.10 to 20.40 s (promised 30 s)",

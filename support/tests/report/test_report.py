@@ -85,7 +85,7 @@ def test_main_page_and_scenario_pages_in_a_browser(page_file: Path, run: Run) ->
         for expected in (
             "Failed",
             "Sales stood still for at least 35.9 seconds; promised are at most 30.",
-            "Category: Broken promises",
+            "Category: Failed: a promise is broken",
             "JS-505",
             "ttl 20 s + loop_wait 2 s",
             "log of jewelry-shop-db-2 / patroni",
@@ -151,7 +151,7 @@ def test_categories_tell_product_suite_and_platform_apart(page_file: Path) -> No
         page.wait_for("document.body.innerText.includes('Inconclusive: the cluster or the host failed')")
         text = page.text()
     for category in (
-        "Broken promises",
+        "Failed: a promise is broken",
         "Inconclusive: an error in a step, hook or clean-up",
         "Inconclusive: too little",
     ):

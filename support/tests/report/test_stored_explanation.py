@@ -7,7 +7,7 @@ import pytest
 from behave.parser import parse_feature
 
 from holdfast.base.errors import Broken, Unknown, explanation_of
-from holdfast.base.explanation import CAUSE, SEEN, WHY, CitedFinding, Detail, Explanation, RunStop, as_explanation
+from holdfast.base.explanation import CAUSE, SEEN, CitedFinding, Detail, Explanation, RunStop, as_explanation
 from holdfast.report.console import redact_error
 from holdfast.report.first_page import render
 from holdfast.report.issues import _reasons, issues_with_status
@@ -84,7 +84,7 @@ def test_every_complaint_reaches_the_first_page_from_a_worker(tmp_path):
 def test_slow_settings_are_shown_before_a_diagnosed_cause(observation):
     explanation = Explanation("Late.", observations=[observation], causes=["db-0 is not ready"])
     (issue,) = issues_with_status(verdict(result_with(explanation)), FAILED)
-    assert [reason.label for reason in issue.reasons] == [SEEN, WHY]
+    assert [reason.label for reason in issue.reasons] == [SEEN, CAUSE]
 
 
 def test_a_stop_is_recognised_by_its_field_and_not_by_its_words():

@@ -14,7 +14,7 @@ import pytest
 
 from holdfast import cli
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.base.explanation import CHANGE, WHY, Explanation
+from holdfast.base.explanation import CAUSE, Explanation
 from holdfast.clusters import choice
 from holdfast.commands.test import run
 from holdfast.facts import folders
@@ -31,9 +31,9 @@ def test_the_summary_has_the_verdict_each_cause_its_fix_and_what_the_failure_cos
         "**1 of 2 scenarios failed**",
         "- Coverage: 2 of 2 promises checked.",
         "**✕ Failed:** A ring is missing.",
-        f"- {WHY}: nobody copies",
-        f"{CHANGE}: Turn copies on.\n````\n{PATCH}\n````",
-        f"Prove it:\n```\n{FIX.prove}\n```",
+        f"- {CAUSE}: nobody copies",
+        f"Fix: Turn copies on.\n````\n{PATCH}\n````",
+        f"Run again:\n```\n{FIX.prove}\n```",
         "| Fault | Downtime | Limit | In time | Confirmed writes |\n"
         "| --- | --- | --- | --- | --- |\n"
         "| the database &#124; its machine crashes | 20.10 to 20.40 s | 30 s | ✓ kept | none of 400 lost |\n",
@@ -44,7 +44,7 @@ def test_the_summary_names_what_was_skipped_and_the_remedy() -> None:
     skipped = replace(LOST, status="skipped", message="this account may not patch pods")
     assert "- Skipped JS-2: this account may not patch pods" in summary(run_with(KEPT, skipped)).splitlines()
     unknown = result_with(Explanation("Not judged.", causes=["word " * 100], remedies=["name it"]), status="broken")
-    assert f" word ...\n\n{CHANGE}: name it\n" in summary(run_with(unknown))
+    assert " word ...\n\nFix: name it\n" in summary(run_with(unknown))
 
 
 def test_the_summary_does_not_repeat_the_inconclusive_label() -> None:

@@ -131,7 +131,7 @@ def feature(folder: Path, *steps: str) -> str:
             {
                 "When a pod of the stock service hangs": "",
                 "Then the sale costs 12.00": "",
-                "When a pod of the cache watcher hangs": "which the profile hello-dd does not have",
+                "When a pod of the cache sentinel hangs": "which the profile hello-dd does not have",
                 "When a background worker hangs": "defined for jewelry-shop",
             },
         ),

@@ -71,10 +71,10 @@ def test_sales_and_new_connections_must_be_served_in_time(
 @pytest.mark.parametrize(("away", "verdict"), [(20.0, "kept"), (44.0, "broken")])
 def test_a_database_without_customers_is_judged_by_holdfasts_writers(away: float, verdict: str) -> None:
     run = ended(attempts(DIRECT, away))
-    traffic = specified(finished(Traffic(run, "l", DIRECT)), clients_noun="programs")
+    traffic = specified(finished(Traffic(run, "l", DIRECT)), clients_noun="clients")
     judged = seen_by(happened(PostgresFailover(NO_WORLD, traffic, POD, DATABASE, SETTINGS))).judge(30)
     assert judged.verdict.kind == verdict
-    assert "programs got the error" in "\n".join(judged.causes)
+    assert "clients got the error" in "\n".join(judged.causes)
     assert "pods confirm" not in "\n".join(judged.causes), "there is no application that could be late"
     assert "downtime of programs" in dict(judged.figures)
 

@@ -110,7 +110,7 @@ def test_a_duration_prints_as_it_was_written() -> None:
 
 
 def test_features_and_profiles_use_the_same_names(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    assert {"application", "front", "cache watcher"} <= set(SHOP.entries) <= set(vocabulary.parts())
+    assert {"application", "front", "cache sentinel"} <= set(SHOP.entries) <= set(vocabulary.parts())
     file = tmp_path / "own.yaml"
     web, workloads = '{site: {url: "http://site"}}', "{kitchen: {deployment: kitchen}}"
     file.write_text(f"{{promises: [web], cluster: {{namespace: site}}, web: {web}, workloads: {workloads}}}")

@@ -339,7 +339,7 @@ def test_a_sentinel_is_queried_with_the_sentinel_port_and_password() -> None:
     observer = fake(ask_redis=lambda *arguments, **_: asked.append(arguments))
     entry = SentinelSection.model_validate({"statefulset": "watchers", "port": 26380, "password": "cache/watch"})
     system: Any = fake(observer=observer, secret={"cache/watch": "watch"}.get, profile=fake(entry=lambda _: entry))
-    RedisStore.send_to_sentinel(fake(sentinels=Sentinels(system, "cache watcher")), fake(ip="10.0.0.1"), ["PING"])
+    RedisStore.send_to_sentinel(fake(sentinels=Sentinels(system, "cache sentinel")), fake(ip="10.0.0.1"), ["PING"])
     assert asked == [("10.0.0.1", 26380, "watch", (["PING"],))]
 
 

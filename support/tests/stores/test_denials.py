@@ -7,7 +7,7 @@ from unittest.mock import MagicMock, Mock
 import pytest
 
 from holdfast.base.errors import AccessDenied
-from holdfast.base.explanation import REMEDY, SEEN
+from holdfast.base.explanation import FIX, SEEN
 from holdfast.stores.common.access import access_denied, collect_all_problems, merge_denials
 from holdfast.stores.common.external.store import Identity, NoAnswer, OutsideStore
 
@@ -20,7 +20,7 @@ def test_merged_denials_give_each_remedy_once():
     repeated = access_denied("orders", "db-1 is closed", "Open the port.")
     merged = merge_denials([first, merge_denials([repeated, DENIAL]), DENIAL])
     assert merged.explanation.texts(SEEN) == ["db-0 is closed", "no such role"]
-    assert merged.explanation.texts(REMEDY) == ["Open the port.", "Create the role."]
+    assert merged.explanation.texts(FIX) == ["Open the port.", "Create the role."]
     assert str(merged).count(first.explanation.headline) == 1
     assert (merged.certain, merged.store) == (False, "orders")
 

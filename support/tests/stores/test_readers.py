@@ -8,7 +8,7 @@ import pytest
 from holdfast.base.errors import Broken, Skipped, Unknown
 from holdfast.base.explanation import labelled
 from holdfast.findings.finding import Rule
-from holdfast.report.outages import OUTAGE, fault_outages_of, outage_console_line
+from holdfast.report.outages import DOWNTIME, fault_outages_of, outage_console_line
 from holdfast.report.verdict import PROMISE_PARAMETER
 from holdfast.stores.common import failover, ledger, readers
 from holdfast.verdicts import deliveries
@@ -166,4 +166,4 @@ def test_the_readers_pause_is_published_under_the_promise_of_its_step(monkeypatc
     step = {"name": "Then readers", "status": "passed", "parameters": [{"name": PROMISE_PARAMETER, "value": "QU-104"}]}
     (failure,) = fault_outages_of({"name": "A crash", "status": "passed", "steps": [step]}, tmp_path)
     assert (failure.promise, failure.verdict) == ("QU-104", "kept")
-    assert outage_console_line(failure) == labelled(OUTAGE, "readers: down for 20.09 to 20.11 s, promised 60 s")
+    assert outage_console_line(failure) == labelled(DOWNTIME, "readers: down for 20.09 to 20.11 s, promised 60 s")

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from holdfast.base.errors import AccessDenied, Unknown
-from holdfast.base.explanation import REMEDY
+from holdfast.base.explanation import FIX
 from holdfast.stores.redis.memory import read_memory
 from support.tests.explained import raises_explained
 from support.tests.stores.lab import (
@@ -117,7 +117,7 @@ def test_all_missing_acl_permissions_are_reported_together(servers: LocalRedis) 
     servers.start_replicated(f"{ACL} -info -mget", ALONE)
     with pytest.raises(AccessDenied) as denied:
         servers.cache(namespace(ALONE), user="app").try_out()
-    for_info, for_keys, for_mget = denied.value.explanation.texts(REMEDY)
+    for_info, for_keys, for_mget = denied.value.explanation.texts(FIX)
     assert for_info.endswith("ACL SETUSER app +info")
     assert " app " in for_keys
     assert "`key_prefix`" in for_keys

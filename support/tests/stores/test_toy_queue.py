@@ -89,7 +89,7 @@ def test_a_fix_names_the_promise_of_databases_only_for_a_database(toy, noun, pro
     store = unopened(toy, noun=noun)
     store.risks, store.manifest_findings, store.with_fixes = lambda _: ["it has no log"], [], list
     [fix] = fixes(store.findings(None, Stops.PRIMARY))
-    assert fix.partition("To prove it: ")[2] == proof
+    assert fix.partition("To test the fix: ")[2] == proof
 
 
 @pytest.mark.parametrize(("has_leader", "title"), [(False, "writes"), (True, "writes to the primary")])

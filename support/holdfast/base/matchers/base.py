@@ -13,7 +13,7 @@ from hamcrest.core.string_description import StringDescription
 
 from holdfast.base.english import format_value
 from holdfast.base.explanation import (
-    PROMISED,
+    EXPECTED,
     Complaint,
     Detail,
     Explanation,
@@ -76,7 +76,7 @@ def promised_by(matcher: Matcher[T]) -> Detail:
     """Return what a matcher expects, as a detail for an explanation."""
     description = PlainDescription()
     matcher.describe_to(description)
-    return Detail(PROMISED, str(description))
+    return Detail(EXPECTED, str(description))
 
 
 def explain_mismatch(headline: str, matcher: Matcher[T], value: T) -> Explanation:

@@ -112,7 +112,7 @@ def run_load_peak(world: World, seconds: float) -> LoadPeak:
     )
     load_peak.ended = SYSTEM_CLOCK.now()
     load_peak.result = merge_load_results([load.read() for load in load_peak.loads])
-    summarise_response_times("customers in a rush", NORMAL, load_peak.result.attempts).attach()
+    summarise_response_times("customers during a load spike", NORMAL, load_peak.result.attempts).attach()
     fault_injector.end_all()
     return load_peak
 

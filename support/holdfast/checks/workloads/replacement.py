@@ -148,7 +148,7 @@ def assert_replaced(world: World, workload_name: str, limit: float) -> None:
     )
     remaining_s = max(0.0, limit - (SYSTEM_CLOCK.now() - deletion.at))
     world.eventually(
-        poll, matcher, remaining_s, f"A deleted instance of {workload_name} was not replaced within {limit:g} s"
+        poll, matcher, remaining_s, f"A deleted pod of {workload_name} was not replaced within {limit:g} s"
     )
 
 

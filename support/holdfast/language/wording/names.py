@@ -52,7 +52,7 @@ def profile_phrases(profiles: Sequence[Profile]) -> dict[str, ProfilePhrase]:
             if name not in whole_websites:
                 phrases["backend"].add(name, _name_wordings(name))
         for name in profile.section(CACHE):
-            phrases["sentinel"].add(f"{name} watcher", sorted(set(read_table("synonyms")["sentinel"]) - entries))
+            phrases["sentinel"].add(f"{name} sentinel", sorted(set(read_table("synonyms")["sentinel"]) - entries))
         phrases["record"].add("record", _record_words(profile))
         if len(sites) == 1:  # otherwise "the website" might not be the site that the author names
             _add_only_website(phrases, profile, entries, website_words)

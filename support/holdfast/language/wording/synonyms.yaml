@@ -30,11 +30,11 @@ words:
   website: [site]
   database: [db, DB, database server]
   # These keys are names in a profile.
-  a pod of the cache watcher: [a Sentinel, one Sentinel]
-  every pod of the cache watcher: [every Sentinel]
-  cache watcher: [Sentinel, Sentinels]
-  the cache watcher: [Sentinel]
-  watcher: [Sentinel]
+  a pod of the cache sentinel: [a Sentinel, one Sentinel]
+  every pod of the cache sentinel: [every Sentinel]
+  cache sentinel: [Sentinel, Sentinels]
+  the cache sentinel: [Sentinel]
+  sentinel: [Sentinel, watcher]
   front: [proxy]
   copier: [sync service]
 
@@ -648,7 +648,7 @@ related:
   database: [db, postgres, postgresql, mysql, mongodb]
   cache: [redis, valkey]
   sign: [logged]
-  watcher: [sentinel]
+  sentinel: [watcher]
   rush: [spike, peak]
 unimportant: [a, one, the, is, has, of, to, in, on, that, it, its, her, his, their, my, our, we, at, than, there, with]
 # A fault in every pod is suggested only for a step with one of these words.

@@ -6,7 +6,7 @@ import html
 import re
 from collections.abc import Sequence
 
-from holdfast.base.explanation import CHANGE, Detail
+from holdfast.base.explanation import FIX, Detail
 from holdfast.facts.outages import format_outage_duration
 from holdfast.report.issues import Issue, issues_with_status, shortened
 from holdfast.report.outages import FaultOutage, format_outage_limit
@@ -38,7 +38,7 @@ def run_result_message(verdict: RunVerdict, fault_outages: Sequence[FaultOutage]
 
 def _format_issue(issue: Issue) -> str:
     """Format an issue as a bullet point, with its causes and suggested fixes indented below it."""
-    lines = [*issue.causes, *(shortened(Detail(CHANGE, change.text).inline()) for change in issue.advice.changes)]
+    lines = [*issue.causes, *(shortened(Detail(FIX, change.text).inline()) for change in issue.advice.changes)]
     return "\n".join([f"• {escape_slack(issue.headline)}", *(f"    {escape_slack(line)}" for line in lines)])
 
 

@@ -83,7 +83,7 @@ def _render_bar(outage: PublishedOutage, css_class: str) -> str:
 def _render_trend(points: Sequence[TrendPoint], check: ScenarioReport) -> str:
     """Render an outage's history as a small SVG chart with a column for each run, and a caption."""
     if len(points) < 2:
-        return small("red in an earlier attempt" if check.failed_attempts else "")
+        return small("did not pass in an earlier attempt" if check.failed_attempts else "")
     outages = [point.outage for point in points]
     previous = f"before: {format_outage_duration(outages[-2])}"
     if len(points) == 2:  # too few for a chart

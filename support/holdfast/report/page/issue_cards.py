@@ -4,9 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
 
-from holdfast.base.explanation import CAUSE, KNOWN, LOOK_AT, MEANWHILE, PROMISED, Suggestion
+from holdfast.base.explanation import CAUSE, EXPECTED, FIX, KNOWN, LOOK_AT, MEANWHILE, RUN_AGAIN, SEEN, Suggestion
 from holdfast.report.issues import Issue, shortened
 from holdfast.report.model import VERDICT_BY_STATUS, RunReport, ScenarioReport, describe_lost_writes
+from holdfast.report.outages import DOWNTIME
 from holdfast.report.page.markup import (
     code_block,
     css_class_of,
@@ -82,10 +83,10 @@ def _card_rows(issue: Issue, check: ScenarioReport, run: RunReport) -> Iterator[
     """Yield the label and the HTML content of each row of an issue's card. The content may be empty."""
     result = issue.results[0]
     advice = issue.advice
-    yield "Expected", render_message(shortened(_expectation(result)))
+    yield EXPECTED, render_message(shortened(_expectation(result)))
     symptoms = "".join(small(render_message(symptom)) for symptom in issue.symptoms)
-    yield "Actual", f"<b>{render_message(issue.headline)}</b>{symptoms}"
-    yield "Downtime", render_downtime(check)
+    yield SEEN, f"<b>{render_message(issue.headline)}</b>{symptoms}"
+    yield DOWNTIME, render_downtime(check)
     if check.writes and check.writes.lost:
         yield "Writes", f"<b>{describe_lost_writes(check.writes)}</b>"
     yield CAUSE, "".join(f"<p>{render_message(cause)}</p>" for cause in issue.likely_causes)
@@ -95,16 +96,16 @@ def _card_rows(issue: Issue, check: ScenarioReport, run: RunReport) -> Iterator[
             "".join(f"<p>{render_message(reason.text)}</p>" for reason in issue.reasons if reason.label == label),
         )
     has_no_fix = result.status == "failed" and not advice.changes
-    yield "Fix", _render_suggestions(advice.changes)
+    yield FIX, _render_suggestions(advice.changes)
     yield LOOK_AT, _render_suggestions(advice.look_at) or (_NO_ADVICE if has_no_fix else "")
-    yield "Run again", _render_copy(advice.prove, "Show the command")
+    yield RUN_AGAIN, _render_copy(advice.prove, "Show the command")
     yield "Promise", _render_promises(issue, run)
 
 
 def _expectation(result: ScenarioResult) -> str:
     """Return what the failed check has required, or else the words of its step. Return "" if no step has failed."""
     for detail in result.explanation.details:
-        if detail.label == PROMISED:
+        if detail.label == EXPECTED:
             return detail.text
     step = result.decisive_step
     return step.text.partition(" ")[2] if step else ""
@@ -120,7 +121,7 @@ def _render_promises(issue: Issue, run: RunReport) -> str:
         if (report.promise.id, report.subject.id) in affected:
             title = report.promise.title
             if report.overridden_limits:
-                title += f" Agreed here: {report.overridden_limits}."
+                title += f" Set by the profile: {report.overridden_limits}."
             paragraphs.append(f"<p>{escape_text(title)}{render_promise_ids([report.promise.id])}</p>")
     return "".join(paragraphs)
 

@@ -16,8 +16,8 @@ _MIB = 2**20  # bytes
 def render_latencies(latencies: Sequence[LatencyStats]) -> str:
     """Render a table of latency, throughput and error rate for each kind of traffic and phase."""
     if not latencies:
-        return "<p>Not measured: nobody came often enough in this run to tell.</p>"
-    headings = ("", "Requests", "Answered a second", "On average", "95 % within", "99 % within", "Failed")
+        return "<p>Not measured: this run sent too few requests.</p>"
+    headings = ("", "Requests", "Responses per second", "On average", "95 % within", "99 % within", "Failed")
     return f'{table("numbers", headings, map(_latency_cells, latencies))}<p class="soft">{_LATENCY_NOTE}</p>'
 
 
@@ -35,7 +35,7 @@ def _latency_cells(stats: LatencyStats) -> Sequence[str]:
 def render_restores(run: RunReport) -> str:
     """Render a table of the backup restore measurements, or return "" if no restore was tested."""
     rows = [list(map(escape_text, row)) for row in restore_rows(run)]
-    return table("numbers", ("", "Result", "Promised", "Verdict"), rows) if rows else ""
+    return table("numbers", ("", "Result", "Limit", "Verdict"), rows) if rows else ""
 
 
 def render_usage(usage: RunUsage) -> str:
@@ -45,7 +45,7 @@ def render_usage(usage: RunUsage) -> str:
         if "(404)" in reason:
             reason = "the cluster has no metrics API, which metrics-server provides"
         return f"<p>Not measured: {escape_text(reason)}.</p>" if reason else ""
-    headings = ("", "Processor cores, on average", "Cores at most", "Memory, on average", "Memory at most")
+    headings = ("", "CPU cores, on average", "Cores at most", "Memory, on average", "Memory at most")
     source = f"{usage.samples} samples, one every 15 seconds, from the metrics API of the cluster."
     return f'{table("numbers", headings, map(_usage_cells, usage.parts))}<p class="soft">{source}</p>'
 

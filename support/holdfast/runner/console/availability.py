@@ -55,7 +55,7 @@ class AvailabilityMonitor:
             self._update_statuses(lines)
         except Exception:  # the step that needs the journal for its verdict reports the error
             self._status_by_probe.clear()
-            return "unknown", f"not known whether {clients} are served: the observer cannot be read just now"
+            return "unknown", f"no status of the {clients}: the observer cannot be read just now"
         probes = [probe for probe in self.traffic.judged_probes if probe in self.traffic.run.journal.rates]
         recent: dict[str, _ProbeStatus] = {}
         for probe in probes:
@@ -63,7 +63,7 @@ class AvailabilityMonitor:
             if status and self._poll_count - status.poll_number < _STALE_AFTER_POLLS:
                 recent[probe] = status
         worst_first: tuple[tuple[AvailabilityState, str], ...] = (
-            ("not served", f"{clients} are NOT served"),
+            ("not served", f"{clients} are not served"),
             ("in part", f"some {clients} are not served"),
         )
         for state, message in worst_first:
@@ -74,7 +74,7 @@ class AvailabilityMonitor:
         if not recent or len(recent) < len(probes):
             if self._poll_count == 1:  # it starts where the scenario has just read, so there may be nothing new
                 return "", ""
-            return "unknown", f"not known whether {clients} are served: the observer has no recent results"
+            return "unknown", f"no status of the {clients}: the observer has no recent results"
         return "served", f"{clients} are served"
 
     def _read_new_lines(self) -> Iterator[dict[str, Any]]:

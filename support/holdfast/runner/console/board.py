@@ -7,7 +7,7 @@ from dataclasses import dataclass, field, replace
 from time import monotonic
 from typing import Literal, NamedTuple
 
-from holdfast.base.explanation import CHANGE, Advice, Explanation, RunStop, Suggestion, as_explanation
+from holdfast.base.explanation import FIX, Advice, Explanation, RunStop, Suggestion, as_explanation
 from holdfast.base.terminal import format_elapsed
 from holdfast.report.advice import refer_back
 from holdfast.runner.console.events import Event
@@ -236,7 +236,7 @@ class ProgressBoard:
         for change in explanation.advice.changes:
             first_name = self._changes.setdefault(change, name)
             if first_name != name:
-                references[str(change.entry(CHANGE))] = str(refer_back(change, f"for {first_name}").entry(CHANGE))
+                references[str(change.entry(FIX))] = str(refer_back(change, f"for {first_name}").entry(FIX))
         return _indented("\n".join(dict.fromkeys(references.get(entry, entry) for entry in entries)))
 
     def _unprinted_stop_entries(self, stop: RunStop, headline: str, entries: list[str]) -> list[str]:

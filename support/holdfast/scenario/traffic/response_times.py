@@ -12,7 +12,7 @@ from holdfast.facts.metrics import LatencyStats
 from holdfast.verdicts.attempts import Attempt, Journal
 
 NORMAL = "in normal operation"
-_DISTURBED = "while something was broken, changed or repaired"
+_DISTURBED = "during a fault, a change or the recovery"
 
 
 def attach_response_times(journal: Journal, probe: str, who: str) -> None:

@@ -58,4 +58,4 @@ class WritersSpec(TrafficSpec):
     dense_during_fault: bool = True
     continues_after_verdict: bool = True
     gives_up_early: bool = False
-    clients_noun: str = "programs"
+    clients_noun: str = "clients"

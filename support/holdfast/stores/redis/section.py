@@ -47,7 +47,7 @@ class RedisSection(EndpointsSection):
     speaks = "resp"
     by_pod = True
     spread = False
-    companion_keys = {"sentinel": "watcher"}
+    companion_keys = {"sentinel": "sentinel"}
     asked = (SENTINELS,)
     outside_keys = ("password", "user", "key_prefix", "tls")
 

@@ -13,7 +13,7 @@ _CHILD_KILLED = Hit(Means.of(ChildKilled.spec), Whom.ONE, WORKER)
 
 OWN = [
     *shared_faults.pod_victims("proxy", "front"),
-    *shared_faults.pod_victims("Sentinel", "cache watcher"),
+    *shared_faults.pod_victims("Sentinel", "cache sentinel"),
     shared_faults.hanging_victim("a background worker", WORKER),
     # The "busy" worker is the one that runs the scenario's stock valuation.
     Victim(

@@ -20,7 +20,7 @@ WORDS: Mapping[str, Mapping[str, object] | Iterable[str]] = {
         "the access rules of the database": isolation.look_up_access_rules,
     },
     "Site": ["shop"],
-    "Complete": {"proxy": "front", "Sentinel": "cache watcher"},  # with their names in the profile
+    "Complete": {"proxy": "front", "Sentinel": "cache sentinel"},  # with their names in the profile
     "News": {_RENAMED_STATES.get(state, state): state for state in health_pages.REPORTED_STATES},
     # User roles, with the binding's name for each.
     "Person": {"owner": "owner", "salesperson": "employee", "platform administrator": people.ADMINISTRATOR},

@@ -288,7 +288,7 @@
   kind: live
   change: "NetworkPolicy allow-sentinel-to-sentinel deleted"
   must_fail: [JS-901]
-  named_cause: "watchers cannot reach each other"
+  named_cause: "sentinels cannot reach each other"
   origin: "defect known in the real system"
   steps:
     - delete: {kind: networkpolicy, name: allow-sentinel-to-sentinel}

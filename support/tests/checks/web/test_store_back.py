@@ -21,8 +21,8 @@ from support.tests.controls.customers import attempts, ended, finished, happened
 @pytest.mark.parametrize(
     ("inside", "outside", "cause"),
     [
-        ("broken", "broken", "the website stays broken although its database is back"),
-        ("broken", "kept", "the website stays broken although its database is back"),
+        ("broken", "broken", "the website keeps failing although its database is back"),
+        ("broken", "kept", "the website keeps failing although its database is back"),
         ("kept", "broken", "requests from outside the cluster go on failing, while those from inside are served"),
         ("inconclusive", "broken", "requests from outside the cluster go on failing"),
     ],

@@ -39,9 +39,9 @@ Feature: Every sentence about recovery can fail
       | well   |
       | broken |
 
-  Scenario Outline: The full number of the cache watcher
-    Given a shop whose "full number of the cache watcher" is "<state>"
-    Then the cache watcher is healthy again within 60 seconds
+  Scenario Outline: The full number of the cache sentinel
+    Given a shop whose "full number of the cache sentinel" is "<state>"
+    Then the cache sentinel is healthy again within 60 seconds
 
     Examples:
       | state  |

@@ -60,12 +60,12 @@ def test_a_change_is_printed_in_full_once():
 
 def test_a_terminal_shows_what_runs_on_each_worker_and_keeps_only_the_end():
     shown = BoardDriver(live=True)
-    assert shown(BEGIN, STEP, Event("served", "customers are NOT served", "not served")) == []
+    assert shown(BEGIN, STEP, Event("served", "customers are not served", "not served")) == []
     shown.time = 5
     assert shown(Event("begin", "Another", place="b:1"), Event("activity", "installing"), worker=2) == []
     shown.time = 65
     assert shown.status[1:] == [
-        *("A crash", "1 min 5 s Then it is back", "customers are NOT served"),
+        *("A crash", "1 min 5 s Then it is back", "customers are not served"),
         *("Another", "1 min 0 s preparing (installing)"),
     ]
     green = Event("end", status="passed", seconds=12.0, below="away for 1 to 2 s")

@@ -22,7 +22,7 @@ from holdfast.base import terminal
 from holdfast.base.errors import ExitCode
 from holdfast.base.explanation import labelled
 from holdfast.base.paths import shipped_dir
-from holdfast.report.outages import OUTAGE
+from holdfast.report.outages import DOWNTIME
 from holdfast.runner import workspace
 from holdfast.runner.console import screen
 from holdfast.runner.console.events import Event
@@ -51,7 +51,7 @@ def test_a_log_has_no_noise_and_no_secret(tmp_path, runner):
     noise = ("USING RUNNER", "Background", "hunter22", "\x1b", "site-packages", "Traceback", "\nHOOK-ERROR", "CAPTURED")
     assert [phrase for phrase in noise if phrase in text] == []
     once = (
-        labelled(OUTAGE, "sales at the entrance: down for 21.45"),
+        labelled(DOWNTIME, "sales at the entrance: down for 21.45"),
         "the probe did not start",
         "the rule could not be",
     )

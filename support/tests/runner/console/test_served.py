@@ -44,8 +44,8 @@ class FakeJournal:
     ("outcomes", "told"),
     [
         (["ok", "ok", ""], ("served", "customers are served")),
-        (["fail", "info"], ("not served", "customers are NOT served: connection refused")),
-        (["", "", ""], ("not served", "customers are NOT served: no response")),
+        (["fail", "info"], ("not served", "customers are not served: connection refused")),
+        (["", "", ""], ("not served", "customers are not served: no response")),
         (["ok", "fail"], ("in part", "some customers are not served: 1 of 2 failed: connection refused")),
     ],
 )
@@ -63,7 +63,7 @@ def test_the_worst_endpoint_is_named():
     assert observed.poll() == ("", ""), "the first poll is too early to miss a result"
     assert observed.poll()[0] == "unknown", "nothing is known of the proxy"
     observed.add_attempts("fail", probe="proxy")
-    assert observed.poll()[1] == "customers are NOT served (through the proxy): connection refused"
+    assert observed.poll()[1] == "customers are not served (through the proxy): connection refused"
 
 
 def test_stale_results_and_an_unreachable_observer_give_an_unknown_state():
@@ -75,7 +75,7 @@ def test_stale_results_and_an_unreachable_observer_give_an_unknown_state():
     observed.agent.lines.side_effect = ObserverError("cut off")
     assert observed.poll() == (
         "unknown",
-        "not known whether customers are served: the observer cannot be read just now",
+        "no status of the customers: the observer cannot be read just now",
     )
 
 

@@ -11,7 +11,7 @@ from unittest.mock import MagicMock
 import pytest
 
 from holdfast.base.errors import ExitCode
-from holdfast.base.explanation import WHY
+from holdfast.base.explanation import CAUSE
 from holdfast.base.progress import ProgressReporter
 from holdfast.base.stops import StopMarker, TrippedCondition
 from holdfast.commands.test.in_cluster import _Run
@@ -147,10 +147,10 @@ def test_a_stopped_scenario_is_inconclusive_and_no_further_fault_is_injected(sto
 def test_the_report_shows_the_stop_and_the_run_can_be_continued(stopped: tuple[Ran, Path], tmp_path: Path) -> None:
     results = shutil.copytree(stopped[1] / "results", tmp_path / "results")
     verdict = read_run_verdict(results)
-    page = first_page.render(read_run(results, verdict)).replace("&quot;", '"').replace("Cause</dt><dd><p>", f"{WHY}: ")
+    page = first_page.render(read_run(results, verdict)).replace("&quot;", '"').replace("</dt><dd><p>", ": ")
     for output in (page, summary(read_run(results, verdict)), messages.run_result_message(verdict, [])):
         assert "A stop condition has stopped the run" in output
-        assert f"{WHY}: errors is 2" in output
+        assert f"{CAUSE}: errors is 2" in output
     assert verdict.lines()[-1].startswith(SENTENCE)
     assert f"<p>{SENTENCE}" in page
     again = run(tmp_path, FEATURE.replace(" @anew", ""), ALONE, *rerun.ARGUMENTS, well="yes")

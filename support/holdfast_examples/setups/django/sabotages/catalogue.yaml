@@ -17,7 +17,7 @@
   kind: switch
   change: "spent-pool: Django's pool never opens a new connection"
   must_fail: [WB-111]
-  named_cause: "the website stays broken although its database is back"
+  named_cause: "the website keeps failing although its database is back"
   origin: n8n-io/n8n-hosting pull request 124
   steps: [{switch: spent-pool}]
 - id: WB-S-11
