@@ -98,7 +98,7 @@ def _sample_feature(drafts: RecordingDrafts) -> list[str]:
     repeated = again if isinstance(again, str) else ", ".join(again)
     lines = [
         "Feature: A recorded journey",
-        "  @journey @disruptive",
+        "  @disruptive",
         "  Scenario: The journey goes on when the database crashes",
     ]
     if first := drafts.journey.get("first"):
