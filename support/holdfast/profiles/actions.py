@@ -162,11 +162,12 @@ class Expect(Section):
     """the accepted status code, or a list. By default, any 2xx is accepted, and also a redirect for `submit` without
     `follow`"""
     contains: Annotated[list[NonEmptyText], BeforeValidator(_as_list)] = []
-    """a text, or a list of texts, that the response must contain"""
+    """a text, or a list of texts, that the response must contain, in its source or in its visible text"""
     lacks: Annotated[list[NonEmptyText], BeforeValidator(_as_list)] = []
     """a text, or a list of texts, that the response must not contain"""
     json: dict[Path, Annotated[Any, AfterValidator(_validate_comparison)]] = {}  # type: ignore[assignment]
-    """the expected value at each JSONPath, or a comparison such as {at_least: 1}"""
+    """the expected value at each JSONPath, or a comparison such as {at_least: 1}. In a read-back, {count: 1} of the
+    matching records detects duplicates, in place of counting how often the `{id}` occurs"""
     headers: Headers = {}
     """the text that each response header must contain, by the header's name"""
 
@@ -182,7 +183,7 @@ class Keep(Section):
     """the name of a cookie. Its value is percent-decoded, as a page's scripts would do"""
     raw: bool = False
     """whether a cookie or a part of a URL stays percent-encoded. It also stays encoded when an action sends it in
-    `text`"""
+    `text`, so keep it under a second name for a path or a query"""
     field: str = ""
     """the name of a form field or a meta tag, such as csrf_token"""
     regex: Annotated[Text, AfterValidator(_validate_regex)] = ""
@@ -280,7 +281,8 @@ class Action(Section):
     keep: dict[ValueName, Keep] = {}
     """values to extract from the response for later requests, each under a name, such as {order: $.id}"""
     then_send: Headers = {}
-    """headers that the customer sends to the website from now on, such as {Authorization: "Bearer {token}"}"""
+    """headers that the customer sends to the website from now on, such as {Authorization: "Bearer {token}"}. An empty
+    value ends that"""
     sign_in: bool | None = None
     """whether this action is the sign-in, which is repeated when a session ends. By default, holdfast infers that"""
     wait_s: float = Field(default=0, le=600)

@@ -34,7 +34,8 @@ class External(Section):
     """The address of a store outside the cluster, such as a managed cloud database."""
 
     host: Host
-    """the host name by which applications reach the primary. Pods in any namespace must be able to resolve it"""
+    """the host name by which applications reach the primary. Pods in any namespace must be able to resolve it. For
+    PostgreSQL, holdfast does not try a second address of that name if the first does not respond"""
     port: int = Field(0, ge=0, le=65535)
     """the port, if it is not the default port of this kind of store"""
     restart_is_failover: bool = False

@@ -1,4 +1,4 @@
-"""From "I have a PostgreSQL" to a report, word for word as guides/test-a-database.md has it, on the shop's database.
+"""From "I have a PostgreSQL" to a report, word for word as stores.md has it, on the shop's database.
 
 Nothing here knows the shop: a stranger's namespace, an account of its own, and the rights that are printed.
 """

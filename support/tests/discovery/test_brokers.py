@@ -80,7 +80,7 @@ def test_replicas_that_do_not_find_each_other(tried: Try) -> None:
     trial = tried(documents)
     assert _entry(trial, "user", "password") == ["admin", "mq/password"]
     comment = "# the administrator; it is safer to create a user that cannot touch your queues"
-    assert f"{comment}: see `holdfast docs rabbitmq`\n    user: admin\n" in trial.discovery.profile()
+    assert f"{comment}: see `holdfast docs stores`\n    user: admin\n" in trial.discovery.profile()
     assert _values(_risks(trial)["rabbitmq-no-peer-discovery"]) == {"peerDiscoveryK8sPlugin": {"enabled": True}}
     documents[-1]["data"]["settings"] += "cluster_formation.peer_discovery_backend = k8s\n"
     assert list(_risks(tried(documents))) == ["no-disruption-budget"]

@@ -18,7 +18,7 @@ from support.tests import forked
 from support.tests.manual.pages import blocks_of
 from support.tests.marks import marks_tests
 
-MANUAL = shipped_dir() / "support/docs/reference/journeys.md"
+MANUAL = shipped_dir() / "support/docs/journeys.md"
 AROUND = """
 promises: [web]
 cluster: {namespace: x}

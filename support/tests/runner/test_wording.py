@@ -432,13 +432,20 @@ def test_every_example_is_read_as_what_it_was_made_from() -> None:
         assert meanings(f"{example.step_type} {example.text}") == [example.text]
 
 
+def first_column(page: str, heading: str) -> list[str]:
+    """Return the code spans in the first column of the table that has this first heading."""
+    table = page.split(f"\n| {heading} |")[1].split("\n\n")[0]
+    return re.findall(r"`(.*?)`", "".join(re.findall(r"(?m)^\|(.*?)\|", table)))
+
+
 def test_the_steps_in_the_guide_are_understood() -> None:
-    guide = (shipped_dir() / "support/docs/reference/scenarios.md").read_text()
+    guide = (shipped_dir() / "support/docs/scenarios.md").read_text()
     lines = re.findall(r"(?m)^(?:Given|When|Then) .*", "".join(re.findall(r"(?s)```gherkin\n(.*?)```", guide)))
-    for keyword in ("Given", "Then"):
-        section = guide.split(f"## {keyword} steps")[1].split("##")[0]
-        lines += [f"{keyword} {text}" for text in re.findall(r"(?m)^\| `(.*?)`", section)]
-    assert len(lines) > 15
+    lines = [line for line in lines if "cache" not in line]  # this profile has none; test_common_steps.py covers it
+    lines += [f"When {target} crashes" for target in first_column(guide, "target") if target != "the database"]
+    lines += [f"When a pod of the checkout {fault}" for fault in first_column(guide, "fault")]
+    lines += [f"When {text}" for text in first_column(guide, "step")]
+    assert len(lines) > 40
     assert [line for line in lines if len(meanings(line)) != 1] == []
 
 

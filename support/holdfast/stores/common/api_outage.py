@@ -1,6 +1,7 @@
 """Cuts all members of a store off from the Kubernetes API, as an outage of the control plane does.
 
 The members still reach each other and their clients. The API server itself is not touched.
+An API that responds only now and then is not simulated. It can make Patroni demote a primary even with `failsafe_mode`.
 """
 
 from __future__ import annotations

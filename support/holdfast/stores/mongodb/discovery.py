@@ -34,7 +34,7 @@ _ADMIN_VARIABLES = (
     ("MONGODB_ROOT_USER", "MONGODB_ROOT_PASSWORD"),
     ("MONGODB_DATABASE_ADMIN_USER", "MONGODB_DATABASE_ADMIN_PASSWORD"),
 )
-_CREATE_ACCOUNT_COMMENT = "create this account and its Secret; see `holdfast docs mongodb`"
+_CREATE_ACCOUNT_COMMENT = "create this account and its Secret; see `holdfast docs stores`"
 
 
 def find_mongodb_container(workload: DeclaredWorkload) -> Json | None:
@@ -156,7 +156,7 @@ def _propose_account(workload: DeclaredWorkload, server: Json) -> tuple[dict[str
         if secret := workload.password(server, [password])[0]:
             user_secret = sources.secrets.get(user)
             name = {"user_from": user_secret} if user_secret else {"user": sources.settings.get(user) or "root"}
-            return {"secret": secret, **name}, "an administrator; for fewer privileges, see `holdfast docs mongodb`"
+            return {"secret": secret, **name}, "an administrator; for fewer privileges, see `holdfast docs stores`"
     if _AUTH.search(workload.text(server)) or workload.owner:
         return {"secret": "holdfast-mongodb/password", "user": "holdfast"}, _CREATE_ACCOUNT_COMMENT
     return {}, ""

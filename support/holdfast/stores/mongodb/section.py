@@ -86,7 +86,8 @@ class MongoSection(StoreSection):
     account: MongoAccount | None = None
     """the account that holdfast logs in with. Omit it if the servers require no login"""
     database: str = Field("holdfast", pattern=r"^[\w-]{1,63}$")
-    """the database in which holdfast creates its temporary test collection"""
+    """the database in which holdfast creates its temporary test collection. A change stream on the whole deployment
+    sees those writes too"""
     write_concern: WriteConcern | None = None
     """the application's write concern, such as `majority` or {w: 2, j: true}. Omit it for the server's default"""
     tls: ClientTls | None = None

@@ -38,7 +38,7 @@ _GROUP_REPLICATION = re.compile(
     r"(?im)^[^#\n]*group[_-]replication[_-]group[_-]name\s*=|^CLUSTER_TYPE=group-replication$"
 )
 _PLACEHOLDER_ACCOUNT = {"secret": "holdfast-mysql/password"}
-_ACCOUNT_NEEDED = "create an account and its Secret, because holdfast rejects root; see `holdfast docs mysql`"
+_ACCOUNT_NEEDED = "create an account and its Secret, because holdfast rejects root; see `holdfast docs stores`"
 
 
 def find_mysql_container(workload: DeclaredWorkload) -> Json | None:

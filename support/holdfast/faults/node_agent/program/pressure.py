@@ -218,6 +218,7 @@ class MemoryExhaustion(_Pressure):
     def proof(self) -> str:
         """Return the kernel's count of kills once the container has ended. Raise OSError if there was none."""
         if not self._has_container_ended():
+            # Some kernels kill one process at a time, as under cgroup v1, and spare those of a Guaranteed pod.
             self.doubt = self.doubt or "the OOM killer has not ended the container's main process"
             return ""
         self._count_kills()

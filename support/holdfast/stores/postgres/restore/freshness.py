@@ -16,7 +16,8 @@ from holdfast.plugin.store import mark_inferred
 COMMIT_DELAY_S = 300.0  # a row is dated when its transaction begins, and a backup has it only after the commit
 _TIME_ZONE_S = 14 * 3600.0  # the largest offset from UTC
 _CLOCK_SKEW_S = 5.0
-# A copy is suspect if it has less than this share of the rows, and lacks at least this many.
+# A copy is suspect if it has less than this share of the rows, and lacks at least this many. The first pair compares it
+# with ANALYZE's count from before the backup. The second is looser, because the live table may have grown since.
 _SHARE_OF_EARLIER_ROWS, _EARLIER_ROWS_MISSING = 0.8, 50
 _SHARE_OF_PRESENT_ROWS, _PRESENT_ROWS_MISSING = 0.2, 1000
 _RATE_MARGIN = 2.0  # the table may have grown this much faster before the drill than during it
