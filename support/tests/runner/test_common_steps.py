@@ -1,4 +1,4 @@
-"""The README's common steps pass the dry run's checks, with the profiles that `init` drafts for ordinary platforms."""
+"""The manual's common steps pass the dry run's checks, with the profiles that `init` drafts for ordinary platforms."""
 
 from __future__ import annotations
 
@@ -27,8 +27,8 @@ _NEED_A_REPLICA = (
 
 def _scenarios() -> dict[str, list[str]]:
     """Return each common step with the shortest scenario that it belongs in."""
-    readme = (shipped_dir() / "README.md").read_text("utf-8")
-    block = readme.partition("## Write a scenario")[2].split("```")[1].removeprefix("gherkin")
+    page = (shipped_dir() / "support/docs/scenarios.md").read_text("utf-8")
+    block = page.partition("## Common steps")[2].split("```")[1].removeprefix("gherkin")
     browsing, crash = "Given users are browsing the website", "When the primary database crashes"
     scenarios = {}
     for line in filter(None, block.splitlines()):
