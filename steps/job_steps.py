@@ -20,7 +20,7 @@ def workers_are_killed(context: Context) -> None:
     context.world.things.put(interruption.kill_workers(context.world))
 
 
-@when("the workers are replaced by a new version in the middle of a job", hits=[interruption.RELEASE])
+@when("the workers are redeployed in the middle of a job", hits=[interruption.RELEASE])
 def workers_are_replaced(context: Context) -> None:
     """Roll out the workers while a job is running, and wait until the last old pod has terminated."""
     context.world.things.put(interruption.restart_workers(context.world))

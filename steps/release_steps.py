@@ -17,7 +17,7 @@ from holdfast.watch import change
 
 @when("{release:Release} is deployed", hits=hits_of_step_arguments)
 def version_is_deployed(context: Context, release: Callable[[World], rollout.Release]) -> None:
-    """Start the rollout of a new version, which may be a deliberately broken one."""
+    """Start a rollout of the same image, which replaces all pods, or of a deliberately broken version."""
     context.world.things.put(release(context.world))
 
 

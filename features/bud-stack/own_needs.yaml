@@ -1,7 +1,7 @@
 # The keys of the profile's `own` section that each scenario of bud-stack needs. Each acts like the tag
 # @needs.own.<key> on the scenario: it is skipped if the profile lacks the key, and --tags can select it by that tag.
 
-accounts/privacy_and_rights.feature:
+accounts/privacy_and_permissions.feature:
   A stranger can neither see nor change what belongs to a customer: [clusters, platform_tables, example_models]
   A visitor who <asks to be an administrator> stays an ordinary customer: [platform_tables, example_models]
   No internal function answers a stranger: [internal_routes]
@@ -83,7 +83,7 @@ surviving/services_together.feature:
   Submitting the form for <a cluster or model> twice starts only one workflow: [clusters, internal_routes]
   The workflow for <a cluster or model> runs once although an answer of the cluster service is lost: [clusters, internal_routes]
   The operator can continue when the <service> is back: [clusters]
-  Questions are answered, and recorded later, when <a service or table> is <stopped or locked>: [clusters, fault_account]
-  No progress message is lost when <the application or its record> is <stopped or locked>: [clusters, fault_account, internal_routes]
+  Questions are answered, and recorded later, when <something fails>: [clusters, fault_account]
+  No progress message is lost when <something fails>: [clusters, fault_account, internal_routes]
   Unreadable messages are set aside, and change nothing: [redis_streams]
   Unreadable messages do not delay other messages: [clusters, redis_streams]

@@ -21,7 +21,7 @@ selling/background_work.feature:
 selling/complete_shop_journey.feature:
   A second shop under the same short name is refused and leaves nothing behind: [platform_api]
 
-selling/public_entrance.feature:
+selling/public_address.feature:
   Customers reach the shop under its public name: [request_logs]
   A hundred customers are shared among all running pods: [request_logs]
   Under an unknown name there is no shop: [request_logs]

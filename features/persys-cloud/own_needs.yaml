@@ -69,14 +69,14 @@ surviving/outages_and_updates.feature:
   every scenario: [example_servers, answer_fields]
   An unreachable server loses its workloads, gets no new ones, and keeps no duplicate: [several_servers]
   No workload moves when a server is unreachable for a moment: [several_servers]
-  No order is lost or duplicated while <a scheduler or connection> <hangs or is cut>: [leader]
+  No order is lost or duplicated while <something fails>: [leader]
   New versions of gateway and scheduler are deployed without one failed request: [workload_routes]
 
 surviving/self_healing.feature:
   every scenario: [example_servers, answer_fields]
   A workload that was <stopped, killed or deleted> on its server runs again: [cloud_telemetry]
   The statistics count each repair, and nothing else: [repair_statistics, cloud_telemetry]
-  All workloads of a busy server run again after <the server or its part> <crashes or is replaced>: [repositories]
+  All workloads of a busy server run again after <something fails>: [repositories]
   Only the lost workload is repaired: [stop_and_start]
   Removing a workload or restarting the agent disturbs no other workload: [stop_and_start, workload_routes]
   The platform gives up on <a missing image or branch>: [repositories, cloud_telemetry]

@@ -10,7 +10,7 @@ Feature: A database that cannot reach Kubernetes
     @PG-118 @disruptive @needs.node_agent @needs.destructive @id.25
     Scenario: The database keeps accepting writes while it cannot reach the Kubernetes API
       Given data is being saved in the database all the time
-      When every database loses access to the Kubernetes API for 60 seconds
+      When every database server loses access to the Kubernetes API for 60 seconds
       Then the downtime is less than 5 seconds
       And the database is healthy again within 120 seconds
       And the data that the database has confirmed is still there

@@ -1,16 +1,16 @@
 @needs.queue.all_promises
 Feature: A queue survives the loss of its servers
 
-  When the primary queue server fails, another server takes over, or the same one
-  restarts. Messages are soon sent and received again. A message may then arrive
-  twice, but none may be lost: a lost message can be an order that is never shipped.
+  When the primary queue server fails, another server takes over, or the same one restarts. Messages soon flow again.
+  A message may then arrive twice, but none may be lost: a lost message can be an order that is never shipped.
 
   Background:
     Given messages are being sent to the queue all the time
 
+  @failover @disruptive @needs.queue.failover
   Rule: Another server takes over from a lost primary, and every message arrives in the right order
 
-    @failover @QU-102 @QU-103 @QU-104 @critical @disruptive @needs.queue.failover @id.64
+    @QU-102 @QU-103 @QU-104 @critical @id.64
     Scenario: Messages flow again soon after the primary queue server crashes
       Given a consumer reads the messages from the queue
       When the primary queue server crashes
@@ -20,7 +20,7 @@ Feature: A queue survives the loss of its servers
       And the queue delivers the messages in the order in which it accepted them
       And the queue delivers every accepted message at least once
 
-    @failover @QU-102 @QU-103 @QU-104 @critical @disruptive @needs.queue.failover @needs.freezing @id.65
+    @QU-102 @QU-103 @QU-104 @critical @needs.freezing @id.65
     Scenario: Messages flow again soon after the primary queue server hangs
       Given a consumer reads the messages from the queue
       When the primary queue server hangs for up to 90 seconds

@@ -30,7 +30,7 @@ requirements:
   evidence:
     - the readiness endpoint of every pod, and a real request to every component (a list of workloads, a DNS query, a
       database read)
-    - no restart since deployment, and no deliberate defect enabled
+    - no restart since deployment
     - a scheduler started without the database, and an agent whose container engine hangs, stay unready and report why;
       pods that were already running stay ready
   limit: 5 s for all answers; ready 15 s after the missing part is back

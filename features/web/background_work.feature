@@ -15,8 +15,8 @@ Feature: Background jobs of a website
       And everything that was confirmed to customers is stored exactly once
 
     @WB-115 @critical @disruptive @id.71
-    Scenario: No job is lost or done twice when a new version is deployed
+    Scenario: No job is lost or done twice when the workers are redeployed
       Given customers keep starting background jobs
-      When the workers are replaced by a new version in the middle of a job
+      When the workers are redeployed in the middle of a job
       Then every job that was accepted is done within 60 seconds
       And everything that was confirmed to customers is stored exactly once

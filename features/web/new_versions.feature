@@ -1,9 +1,9 @@
 @needs.rollout
 Feature: New versions of a website
 
-  A new version replaces the old one while customers are using the website.
-  Customers must not notice this. A version that cannot start must never
-  replace the old one, or the website is down until somebody repairs it.
+  A release replaces every pod while customers are using the website, and they must not notice this.
+  holdfast tests it by deploying the current version again; to test a real release, use `holdfast watch`.
+  A version that cannot start must never replace the old one, or the website is down until somebody repairs it.
 
   Rule: Customers notice neither a good version nor one that cannot start
 
@@ -11,8 +11,8 @@ Feature: New versions of a website
       Given customers are looking at pages
 
     @WB-104 @critical @disruptive @id.85
-    Scenario: No requests fail when a new version of the website is deployed
-      When a new version is deployed
+    Scenario: No requests fail when the website is redeployed
+      When the current version of the website is deployed
       Then the deployment is complete within 5 minutes
       And no requests fail
 

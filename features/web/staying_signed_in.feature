@@ -15,8 +15,8 @@ Feature: Customers who have signed in to a website
       Then no customer was signed out
 
     @WB-116 @disruptive @needs.rollout @id.90
-    Scenario: Customers stay signed in when a new version of the website is deployed
+    Scenario: Customers stay signed in when the website is redeployed
       Given several customers have signed in
       And customers are looking at pages as usual
-      When a new version is deployed
+      When the current version of the website is deployed
       Then no customer was signed out

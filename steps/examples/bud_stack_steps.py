@@ -1,4 +1,7 @@
-"""Steps for the bud-stack example, which serves AI models: accounts, sessions, deployments, inference and usage."""
+"""Steps for the bud-stack example, which serves AI models: accounts, sessions, deployments, inference and usage.
+
+Uses an internal module of holdfast to count failed requests, as the shared step does.
+"""
 
 from __future__ import annotations
 
@@ -9,13 +12,14 @@ from decimal import Decimal
 from hamcrest import less_than_or_equal_to
 
 from holdfast import Context, Duration, expect, given, then, when
+from holdfast.checks import failed_requests
 from holdfast.plugin.checks import HttpResponses
 from holdfast_examples.bud_stack.binding import checks, customers, health, sidecars
 from holdfast_examples.bud_stack.binding.accounts import passwords, rate_limits, secrecy, sessions, signing_up
 from holdfast_examples.bud_stack.binding.checks import has_no_problems
 from holdfast_examples.bud_stack.binding.platform import Platform, platform_of
 from holdfast_examples.bud_stack.binding.questions import inference_requests, usage
-from holdfast_examples.bud_stack.binding.reasons import UNAVAILABLE
+from holdfast_examples.bud_stack.binding.reasons import NO_SESSION, UNAVAILABLE
 from holdfast_examples.bud_stack.binding.records import WorkflowState
 from holdfast_examples.bud_stack.binding.work import (
     disruptions,
@@ -27,7 +31,7 @@ from holdfast_examples.bud_stack.binding.work import (
     verification,
 )
 from holdfast_examples.bud_stack.binding.work.operating import PlatformAction
-from holdfast_examples.common.binding import shared_faults
+from holdfast_examples.common.binding import rejections, shared_faults
 from holdfast_examples.common.binding.capabilities import require_capabilities
 from holdfast_examples.common.binding.inspections import assert_no_differences
 from holdfast_examples.common.binding.rejections import is_rejected_because
@@ -66,6 +70,31 @@ def it_is_accepted(context: Context, proviso: str) -> None:
 def it_is_refused_soon(context: Context, limit: Duration, reason: str) -> None:
     """Every pod soon rejects the key, session or request that was valid until a moment ago."""
     checks.assert_rejected_soon(context.world, limit, context.world.installation.reason(reason))
+
+
+@then("the customer's other session and a new log-in still work")
+def other_sessions_work(context: Context) -> None:
+    """Every pod shows the account page in a session that was open before the log-out, and in a new one."""
+    checks.assert_accepted(context.world, checks.OTHER_SESSION)
+
+
+@then("the new log-in does not bring the old session back")
+def old_session_stays_ended(context: Context) -> None:
+    """Every pod still rejects the ended session, at the latest 1 second after it has ended."""
+    checks.assert_rejected_soon(context.world, 1.0, NO_SESSION)
+
+
+@then("a log-in with the old password is refused because {reason:Reason}")
+@then("the usage page is refused because {reason:Reason}")
+def named_request_is_refused(context: Context, reason: str) -> None:
+    """The request that the preceding When step ended with was rejected, for this reason."""
+    rejections.assert_rejected_because(context.world, reason)
+
+
+@then("no question to the model fails")
+def no_requests_fail(context: Context) -> None:  # traffic_plan.STEPS finds the step's role by this name
+    """Every question since the first fault got the expected response."""
+    failed_requests.assert_no_failures(context.world)
 
 
 @then("every attempt gets the same answer")

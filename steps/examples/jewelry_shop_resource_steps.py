@@ -10,21 +10,19 @@ from holdfast_examples.jewelry_shop.binding.shop import shop_of
 from holdfast_examples.jewelry_shop.binding.sign_in import authentication
 
 
-@then("the system has this quota, unless the profile sets other values:")
+@then("the system has the quota that the profile lists, which in the example is:")
 def system_has_quota(context: Context) -> None:
     """The namespace enforces the limits in the table, and all others that the profile lists."""
     resource_values.assert_quota(context.world, context.table)
 
 
-@then("the autoscaler has these settings, unless the profile sets other values:")
+@then("the autoscaler has the settings that the profile lists, which in the example are:")
 def autoscaler_has_settings(context: Context) -> None:
     """The HPA scales the application between these bounds, by these targets and no others."""
     resource_values.assert_autoscaler(context.world, context.table)
 
 
-@then(
-    "the pod may use {cpu:Percent} of a CPU core and {memory:Count} MiB of memory, unless the profile sets other values"
-)
+@then("the pod gets the profile's limits, in the example {cpu:Percent} of a CPU core and {memory:Count} MiB of memory")
 def pod_has_default_limits(context: Context, cpu: Decimal, memory: int) -> None:
     """A pod that sets no resources gets these limits, and the default requests that the profile lists."""
     resource_values.assert_pod_defaults(context.world, cpu, memory)

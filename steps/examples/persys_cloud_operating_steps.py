@@ -68,9 +68,9 @@ def operator_lists_servers(context: Context) -> None:
     context.world.things.put(servers.read_server_listing(context.world))
 
 
-@then("no part of the cloud has a deliberate defect switched on")
-def no_sabotage_is_active(context: Context) -> None:
-    """No component's metrics report an active sabotage. Only the example has sabotages."""
+@then("every part of the cloud answers without an error")
+def components_respond(context: Context) -> None:
+    """Every test request got the status 200, and the DNS server named at least one scheduler."""
     assert_no_differences(context.world.things.get(component_health.ComponentResponses))
 
 

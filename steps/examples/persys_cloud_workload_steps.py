@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 
 from holdfast import Context, Duration, World, given, then, when
+from holdfast_examples.common.binding import rejections
 from holdfast_examples.persys_cloud.binding import checks
 from holdfast_examples.persys_cloud.binding.cloud import cloud_of
 from holdfast_examples.persys_cloud.binding.workloads import (
@@ -219,3 +220,9 @@ def good_orders_are_undisturbed(context: Context) -> None:
 def hidden_commands_are_harmless(context: Context) -> None:
     """Injected commands created no file and made no request, although they work in the customer's own container."""
     command_injection.assert_no_command_executed(context.world)
+
+
+@then("each order that does not fit is refused because {reason:Reason}")
+def surplus_orders_are_refused(context: Context, reason: str) -> None:
+    """The orders beyond the servers' capacity were all rejected, for this reason."""
+    rejections.assert_rejected_because(context.world, reason)

@@ -32,13 +32,7 @@ def it_is_refused(context: Context, reason: str) -> None:
     """The preceding requests were all rejected, for this reason."""
     from holdfast_examples.common.binding import rejections
 
-    requests = context.world.things.latest(Forbidden)
-    expected_reason = context.world.installation.reason(reason)
-    expect(
-        requests,
-        rejections.is_rejected_because(expected_reason),
-        f"{requests.title()} was not rejected with the expected error",
-    )
+    rejections.assert_rejected_because(context.world, reason)
 
 
 @then("the message is clear and has no technical details")

@@ -26,10 +26,11 @@ def person_does(context: Context, who: str, deed: str) -> None:
     context.world.things.put(visits.perform_action(context.world, people, deed))
 
 
-@when("meanwhile {number:Count} {people:People} {deeds:Deeds} {at_once:Timing}")
+@when("meanwhile {number:Count} {people:People} each {deeds:Deeds}")
+@when("{number:Count} {people:People} each {deeds:Deeds}")
 @when("{number:Count} {people:People} {deeds:Deeds} {at_once:Timing}")
-def people_do(context: Context, number: int, people: str, deeds: str, at_once: int) -> None:
-    """Perform the action as several users, each on their own listing or on a different one that is for sale."""
+def people_do(context: Context, number: int, people: str, deeds: str, at_once: int = 1) -> None:
+    """Perform the action as several users, by default in turn, each on their own listing or on one for sale."""
     users = market_of(context.world).people(people, number)
     context.world.things.put(visits.perform_action(context.world, users, deeds, at_once))
 
@@ -40,8 +41,8 @@ def same_person_tries_again(context: Context) -> None:
     context.world.things.put(visits.repeat_last_requests(context.world))
 
 
-@when("people of every kind open listings")
-def people_of_every_kind_come(context: Context) -> None:
+@when("customers and staff open listings")
+def customers_and_staff_open_listings(context: Context) -> None:
     """Open listings as equal numbers of ordinary customers, invited customers and staff, and read the counters."""
     context.world.things.put(routing_logs.visit_as_every_user_kind(context.world))
 
@@ -58,16 +59,11 @@ def both_sides_find_them(context: Context, limit: Duration) -> None:
     searches.assert_searches_correct(context.world, limit)
 
 
-@when("the operator runs the nine readiness checks of the marketplace")
-def operator_checks_marketplace(context: Context) -> None:
-    """Run all smoke checks, and keep their results and durations."""
-    context.world.things.put(readiness.run_smoke_checks(context.world))
-
-
-@when("the operator checks the health of the listings service")
-def operator_checks_listings_service(context: Context) -> None:
-    """Run the health check of each pod of the listings service, and make a first call to it."""
-    context.world.things.put(readiness.run_smoke_checks(context.world, readiness.HEALTH_CHECKS))
+@when("the operator runs these readiness checks:")
+def operator_checks_readiness(context: Context) -> None:
+    """Run the checks in the table one after the other, and keep their results and durations."""
+    names = readiness.read_check_names(context.table)
+    context.world.things.put(readiness.run_smoke_checks(context.world, names))
 
 
 @then("the listings service passes every check within {limit:Duration}")

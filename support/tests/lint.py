@@ -180,7 +180,8 @@ class _FeatureLinter:
 
     def _check_tags(self, scenario: Any) -> Iterator[Finding]:
         tables = list(getattr(scenario, "examples", []))
-        written_tags = [str(tag) for holder in (self.feature, scenario, *tables) for tag in holder.tags]
+        written_tags = [str(tag) for tag in scenario.effective_tags]
+        written_tags += [str(tag) for table in tables for tag in table.tags]
         for tag in written_tags:
             if not find(tag):
                 yield self._finding(scenario.line, f"@{tag} is no known tag")

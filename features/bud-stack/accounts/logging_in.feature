@@ -58,13 +58,13 @@ Feature: Logging in
 
     @BS-126 @critical @id.375
     Scenario Outline: A session ends everywhere when the customer <ends the session>
-      The request opens the customer's account page. The old session is tried again at the end,
-      because a new log-in must not bring it back.
+      A customer who logs out on a shared computer must not leave the account open there.
+      Their sessions on other computers must continue.
 
       When the customer <ends the session>
       Then the old session is refused everywhere within 1 second because nobody is logged in
-      But the same request is accepted in another session
-      And the old session is refused everywhere within 1 second because nobody is logged in
+      But the customer's other session and a new log-in still work
+      And the new log-in does not bring the old session back
 
       Examples: Ways to log out
         | ends the session                     |

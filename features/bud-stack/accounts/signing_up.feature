@@ -63,11 +63,11 @@ Feature: Customer accounts
 
     @journey @BS-144 @id.390
     Scenario: The new password works, and the old password and the old sessions do not
-      The customer's last request is a log-in with the old password.
+      Somebody who has stolen the old password must be locked out.
 
       When the customer replaces the password with a mailed code
       Then the old session is refused everywhere within 1 second because nobody is logged in
-      And the last request is refused because the email address or the password is wrong
+      And a log-in with the old password is refused because the email address or the password is wrong
       But the customer can log in within 1 second
 
     @BS-144 @id.391

@@ -52,36 +52,36 @@ Feature: Services working together
         | model service   | a cloud model      | submits the form          |
 
     @self-healing @BS-342 @disruptive @needs.destructive @id.445
-    Scenario Outline: Questions are answered, and recorded later, when <a service or table> is <stopped or locked>
-      Only the request for the usage is refused. "No requests fail" is about the questions.
+    Scenario Outline: Questions are answered, and recorded later, when <something fails>
+      Customers can wait for their usage figures, but their programs cannot wait for answers.
 
       Given the operator has deployed a model
       And customers are asking questions
-      When <a service or table> is <stopped or locked> for 15 seconds
+      When <something fails> for 15 seconds
       And the customer looks at the usage
-      Then the last request is refused because the usage service is down
-      And no requests fail
+      Then the usage page is refused because the usage service is down
+      But no question to the model fails
       And the usage shows every question exactly once within 30 seconds
 
       Examples: Failures
-        | a service or table             | stopped or locked |
-        | every pod of the usage service | stopped           |
-        | the usage table                | locked            |
+        | something fails                           |
+        | every pod of the usage service is stopped |
+        | the usage table is locked                 |
 
   Rule: Every progress message arrives
 
     @self-healing @BS-345 @disruptive @needs.destructive @id.446
-    Scenario Outline: No progress message is lost when <the application or its record> is <stopped or locked>
+    Scenario Outline: No progress message is lost when <something fails>
       Given no service is starting or stopping
       When the operator deploys a model that starts slowly
-      And <the application or its record> is <stopped or locked> for up to 15 seconds
+      And <something fails> for up to 15 seconds
       Then every step of the workflow is reported within 30 seconds after the failure has ended
       And the model runs exactly once, with the settings that were entered
 
       Examples: The application is down, or cannot write
-        | the application or its record | stopped or locked |
-        | every pod of the application  | stopped           |
-        | the record of the workflow    | locked            |
+        | something fails                         |
+        | every pod of the application is stopped |
+        | the record of the workflow is locked    |
 
     @BS-345 @smoke @id.447
     Scenario: Unreadable messages are set aside, and change nothing

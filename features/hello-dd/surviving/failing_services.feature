@@ -10,15 +10,15 @@ Feature: Failing and slow services
   Rule: Customers get a clear error message, and a failure never looks like a success
 
     @HD-221 @critical @disruptive @needs.fault_proxy @id.237
-    Scenario Outline: An order is refused clearly when the price service <fails>
-      When the price service <fails> for up to 20 seconds
+    Scenario Outline: An order is refused clearly when the price service <has a problem>
+      When the price service <has a problem> for up to 20 seconds
       And a customer buys 2 pieces
-      Then the request is refused because the price service <fails>
+      Then the request is refused because the price service <has a problem>
       And the message is clear and has no technical details
       And the stock is as before
 
-      Examples: Ways to fail
-        | fails                 |
+      Examples: Problems, each with an error message of its own
+        | has a problem         |
         | fails                 |
         | breaks off its answer |
         | closes the connection |
@@ -29,7 +29,7 @@ Feature: Failing and slow services
 
     @HD-241 @critical @disruptive @needs.fault_proxy @id.238
     Scenario Outline: While the <service> hangs, a page takes at most 2 seconds and an order at most 5 seconds
-      The last step is about customers who read their old orders. They need neither service, so they are served fast.
+      Customers who look up their old orders need neither service, so they must still be served within 300 milliseconds.
       A new order cannot be confirmed while a service hangs, so the stock does not change.
 
       Given customers are looking up their orders
@@ -57,14 +57,14 @@ Feature: Failing and slow services
   Rule: A failed call is repeated exactly once
 
     @HD-261 @disruptive @needs.fault_proxy @id.240
-    Scenario Outline: Nobody notices that one call <fails>
-      When the next call to the price service <fails>
+    Scenario Outline: Nobody notices that one call <goes wrong>
+      When the next call to the price service <goes wrong>
       And a customer opens the page of the product
       Then the right stock and price are shown
       And the price service was called twice for each request
 
-      Examples: Ways to fail once
-        | fails            |
+      Examples: Ways in which one call goes wrong
+        | goes wrong       |
         | fails on the way |
         | is refused       |
         | is cut off       |

@@ -9,7 +9,7 @@ Feature: Resource limits and settings
 
     @JS-1051 @smoke @id.110
     Scenario: The system's quota is set and enforced
-      Then the system has this quota, unless the profile sets other values:
+      Then the system has the quota that the profile lists, which in the example is:
         | pods | CPU cores | memory in GiB | storage in GiB |
         | 30   | 20        | 6             | 5              |
 
@@ -28,7 +28,7 @@ Feature: Resource limits and settings
     @JS-1051 @id.112
     Scenario: A pod that does not say what it needs gets the default limits
       When a pod that does not say what it needs is started
-      Then the pod may use 20 % of a CPU core and 128 MiB of memory, unless the profile sets other values
+      Then the pod gets the profile's limits, in the example 20 % of a CPU core and 128 MiB of memory
 
     @JS-1052 @id.113
     Scenario: The quota is large enough for the busiest day

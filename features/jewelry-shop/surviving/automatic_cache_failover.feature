@@ -23,14 +23,14 @@ Feature: Baskets and sign-ins survive the loss of a cache server
   Rule: The cache loses nothing that it has confirmed
 
     @JS-602 @critical @disruptive @id.150
-    Scenario Outline: The cache works again soon after its primary <fails>
+    Scenario Outline: The cache works again soon after its primary <loss>
       Given data is being saved in the cache all the time
-      When the primary cache server <fails>
+      When the primary cache server <loss>
       Then the cache accepts writes again within 30 seconds
       And the data that the cache has confirmed is still there
 
       Examples: Ways to lose the primary
-        | fails                     |
+        | loss                      |
         | crashes                   |
         | is killed without warning |
 

@@ -27,15 +27,15 @@ Feature: Sales survive the loss of a database server
       Given customers are buying
 
     @JS-502 @critical @disruptive @id.160
-    Scenario Outline: Customers can buy again soon after the primary database <fails>
-      When the primary database <fails>
+    Scenario Outline: Customers can buy again soon after the primary database <loss>
+      When the primary database <loss>
       Then customers can buy again within 30 seconds
       And the database is healthy again within 120 seconds
       And every confirmed sale is stored exactly once
       And there was never more than one primary database
 
       Examples: Ways to lose the primary
-        | fails                     |
+        | loss                      |
         | crashes                   |
         | is killed without warning |
 

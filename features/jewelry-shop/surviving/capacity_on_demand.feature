@@ -9,7 +9,7 @@ Feature: Capacity on demand
 
     @JS-851 @smoke @critical @needs.metrics @id.172
     Scenario: The autoscaler has the right settings, and knows how busy the application is
-      Then the autoscaler has these settings, unless the profile sets other values:
+      Then the autoscaler has the settings that the profile lists, which in the example are:
         | minimum pods | maximum pods | target CPU in % of reserved | target memory in MiB |
         | 3            | 5            | 300                         | 280                  |
       And the CPU and memory metrics of every pod are at most 60 seconds old

@@ -9,7 +9,7 @@ Feature: Readiness of the cloud
     @PC-101 @smoke @critical @id.300
     Scenario: Every part of the cloud answers a real request
       When the operator sends test requests to every part of the cloud
-      Then no part of the cloud has a deliberate defect switched on
+      Then every part of the cloud answers without an error
       And every answer comes within 5 seconds
 
     @PC-101 @id.301

@@ -32,12 +32,12 @@ Feature: Room on the servers
     @PC-652 @critical @serial @id.329
     Scenario: When many large orders arrive at once, only those that fit are accepted
       The large orders go straight to the schedulers, with an operator's certificate.
-      Below, "these requests" are the orders that do not fit.
+      Two schedulers must not both give away the last room on a server.
 
       When a customer sends 20 large orders at once to all schedulers, and each server has room for four
       Then no server was overbooked at any moment
       And each server has got exactly as many workloads as it has room for
-      And each of these requests is refused because no server has what the workload needs
+      And each order that does not fit is refused because no server has what the workload needs
       And the refusal says for each server what is missing
       When a customer orders a web server
       Then every workload runs exactly once within 30 seconds

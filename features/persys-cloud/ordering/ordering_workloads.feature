@@ -15,7 +15,7 @@ Feature: Ordering workloads
 
     @journey @PC-112 @id.336
     Scenario: A workload gets every setting of its order, and no other
-      When a customer orders a web server with settings of every kind
+      When a customer orders a web server with its own command, variables, volume and size
       Then every workload runs exactly once within 10 seconds
       And the workload has exactly the settings that were ordered
 

@@ -32,19 +32,19 @@ Feature: Outages and updates of the cloud
   Rule: In a network failure every customer has an answer in time
 
     @self-healing @PC-621 @critical @disruptive @id.353
-    Scenario Outline: No order is lost or duplicated while <a scheduler or connection> <hangs or is cut>
+    Scenario Outline: No order is lost or duplicated while <something fails>
       Given a web server is running
       And customers are ordering workloads
-      When <a scheduler or connection> <hangs or is cut> for <time>
+      When <something fails> for <time>
       Then every order that was accepted so far runs within 20 seconds after the failure has ended
       And customers are served again within 10 seconds after the failure has ended
       And every order had an answer within 5 seconds
       And no order is lost, duplicated, or carried out although it was refused
 
-      Examples: Failures
-        | a scheduler or connection     | hangs or is cut | time       |
-        | the leading scheduler         | hangs           | 10 seconds |
-        | the connection to this server | is cut          | 20 seconds |
+      Examples: A hanging scheduler and a network failure
+        | something fails                      | time       |
+        | the leading scheduler hangs          | 10 seconds |
+        | the connection to this server is cut | 20 seconds |
 
   Rule: Workloads and accepted orders survive an outage of the database
 

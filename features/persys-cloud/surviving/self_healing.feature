@@ -9,7 +9,7 @@ Feature: Self-healing workloads
 
     @PC-501 @PC-112 @critical @id.357
     Scenario Outline: A workload that was <stopped, killed or deleted> on its server runs again
-      Given a web server with settings of every kind is running
+      Given a web server with its own command, variables, volume and size is running
       When the web server is <stopped, killed or deleted> on its server
       Then every workload runs exactly once within 13 seconds
       And the port of the web server has answered again within 13 seconds
@@ -28,7 +28,7 @@ Feature: Self-healing workloads
 
     @PC-501 @PC-112 @id.358
     Scenario: The files of a workload survive its repair
-      Given a web server with settings of every kind is running
+      Given a web server with its own command, variables, volume and size is running
       And the web server has written a file into its volume
       When the web server is deleted on its server
       Then every workload runs exactly once within 13 seconds
@@ -42,18 +42,18 @@ Feature: Self-healing workloads
       And the repair statistics have risen by exactly these repairs
 
     @PC-508 @critical @disruptive @id.360
-    Scenario Outline: All workloads of a busy server run again after <the server or its part> <crashes or is replaced>
+    Scenario Outline: All workloads of a busy server run again after <something fails>
       Given workloads are running on every server
       And this server runs three more workloads, and is fetching eleven from a slow repository
-      When <the server or its part> <crashes or is replaced>
+      When <something fails>
       Then every workload runs exactly once within 60 seconds
       And for 2 seconds the other workloads are not disturbed
 
       Examples: Restarts
-        | the server or its part              | crashes or is replaced |
-        | the agent of this server            | crashes                |
-        | the container engine of this server | crashes                |
-        | this server                         | is replaced            |
+        | something fails                             |
+        | the agent of this server crashes            |
+        | the container engine of this server crashes |
+        | this server is replaced                     |
 
   Rule: What needs no repair is left alone
 

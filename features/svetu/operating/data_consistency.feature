@@ -8,13 +8,13 @@ Feature: Data consistency
 
     @SV-402 @smoke @critical @id.248
     Scenario: What is published with the monolith is in the listings service, too
-      When 5 ordinary customers publish a listing one after the other
+      When 5 ordinary customers each publish a listing
       Then monolith and listings service hold the same listings within 5 seconds
 
     @SV-301 @SV-402 @critical @disruptive @id.249
     Scenario: While the roll-out is switched off nothing leaves the monolith, and afterwards everything is copied
       Given the roll-out is switched off
-      When 40 people of every kind publish, open, search for, change and remove a listing one after the other
+      When 40 customers and staff each publish, open, search for, change and remove a listing
       Then everybody is served by the monolith
       And for 5 seconds no listing is copied to the listings service
       When the roll-out is switched on at 0 %
@@ -22,18 +22,18 @@ Feature: Data consistency
 
     @SV-402 @disruptive @id.250
     Scenario: Sellers who are moved, and moved back, can still change their listings
-      When 5 ordinary customers publish a listing one after the other
+      When 5 ordinary customers each publish a listing
       And the roll-out is switched on at 100 %
-      And 5 ordinary customers change a listing one after the other
+      And 5 ordinary customers each change a listing
       Then everybody is served by the listings service
       When the roll-out is switched on at 0 %
-      And 5 ordinary customers change a listing one after the other
+      And 5 ordinary customers each change a listing
       Then everybody is served by the monolith
       And monolith and listings service hold the same listings within 5 seconds
 
     @SV-403 @id.251
     Scenario Outline: The <program> shows the pictures of a listing in the order in which they are stored
-      When 15 <people> open a listing with pictures one after the other
+      When 15 <people> each open a listing with pictures
       Then everybody gets the right listing
       And everybody is served by the <program>
       And monolith and listings service hold the same listings within 5 seconds
@@ -55,8 +55,8 @@ Feature: Data consistency
     @self-healing @SV-411 @disruptive @needs.destructive @id.253
     Scenario Outline: No change is lost while the <part> is down
       When every pod of the <part> is stopped for up to 60 seconds
-      And meanwhile 5 ordinary customers publish, open, search for, change and remove a listing one after the other
-      And meanwhile 5 ordinary customers publish a listing one after the other
+      And meanwhile 5 ordinary customers each publish, open, search for, change and remove a listing
+      And meanwhile 5 ordinary customers each publish a listing
       Then everybody gets the right listing
       And monolith and listings service hold the same listings within 30 seconds after the failure has ended
 

@@ -9,7 +9,7 @@ Feature: Gradual roll-out
     A roll-out of 0 % moves only invited customers and staff. All other customers are called ordinary.
     @id.254
     Scenario Outline: At a roll-out of 0 %, <people> are served by the <program>
-      When <number> <people> publish, open, search for, change and remove a listing one after the other
+      When <number> <people> each publish, open, search for, change and remove a listing
       Then everybody is served by the <program>
 
       @journey @SV-302 @smoke @critical
@@ -30,14 +30,14 @@ Feature: Gradual roll-out
 
     @journey @SV-301 @critical @id.255
     Scenario: At a roll-out of 0 %, visitors who are not signed in are served by the monolith
-      When 50 visitors open and search for a listing one after the other
+      When 50 visitors each open and search for a listing
       Then everybody is served by the monolith
 
     @SV-303 @critical @disruptive @id.256
     Scenario: A roll-out that is switched off moves nobody, not even invited customers and staff
       A feature flag switches the roll-out on, with the exact value "true". A mistyped flag counts as off.
 
-      When 60 people of every kind use the marketplace after each of these roll-out changes:
+      When 60 customers and staff use the marketplace after each of these roll-out changes:
         | feature flag       | percentage |
         | off                | 100        |
         | mistyped as "1"    | 100        |
@@ -81,6 +81,6 @@ Feature: Gradual roll-out
     Scenario: Every request is counted and logged with the program that answered it
       Given calls to the listings service can be disturbed
       When the next four calls to the listings service fail
-      And people of every kind open listings
+      And customers and staff open listings
       Then the log shows which program answered each request, and why
       And the metrics count every request exactly once

@@ -10,10 +10,19 @@ Feature: Marketplace readiness
 
     @SV-110 @smoke @critical @id.260
     Scenario: Nine quick checks take at most ten seconds
-      Four check the listings service: its health, its port, a first call and its search index.
-      Five check the two databases, a call through the monolith, the roll-out settings, and ten readers at once.
+      No single check may take more than 3 seconds.
 
-      When the operator runs the nine readiness checks of the marketplace
+      When the operator runs these readiness checks:
+        | check                                                       |
+        | every pod of the listings service reports that it is ready  |
+        | the listings service can be reached at its internal address |
+        | the listings service answers a first call                   |
+        | the monolith database has all its tables                    |
+        | the listings database has all its tables                    |
+        | a search finds a listing                                    |
+        | the monolith passes a request on to the listings service    |
+        | the monolith uses the chosen roll-out settings              |
+        | ten readers get a listing at the same moment                |
       Then the marketplace passes every check within 10 seconds
 
     @SV-109 @id.261
@@ -31,7 +40,10 @@ Feature: Marketplace readiness
 
     @SV-101 @critical @id.263
     Scenario: The listings service reports that it is ready, and answers a call
-      When the operator checks the health of the listings service
+      When the operator runs these readiness checks:
+        | check                                                      |
+        | every pod of the listings service reports that it is ready |
+        | the listings service answers a first call                  |
       Then the listings service passes every check within 3 seconds
 
     @SV-102 @id.264

@@ -39,8 +39,8 @@ Feature: Publishing and finding listings
 
     @journey @SV-404 @id.272
     Scenario: Search finds every listing that is for sale, and none that was removed
-      When 3 invited customers remove a listing one after the other
-      And 20 direct callers search for a listing one after the other
+      When 3 invited customers each remove a listing
+      And 20 direct callers each search for a listing
       Then everybody gets the right listing
       And monolith and listings service hold the same listings within 5 seconds
 

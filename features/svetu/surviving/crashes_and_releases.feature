@@ -11,27 +11,27 @@ Feature: Crashes, lost databases and releases of the marketplace
   Rule: Monolith and listings service recover by themselves
 
     @self-healing @SV-701 @critical @disruptive @needs.destructive @id.282
-    Scenario Outline: The marketplace is back soon after <one or every pod> of the monolith <is killed or hangs>
-      When <one or every pod> of the monolith <is killed or hangs>
+    Scenario Outline: The marketplace is back soon after <the monolith fails>
+      When <the monolith fails>
       Then customers are served again within <time>
       And everything that was confirmed to customers is stored exactly once
 
       Examples: The monolith crashes or hangs
-        | one or every pod | is killed or hangs          | time       |
-        | a pod            | is killed without warning   | 30 seconds |
-        | every pod        | hangs for up to 120 seconds | 45 seconds |
+        | the monolith fails                                    | time       |
+        | a pod of the monolith is killed without warning       | 30 seconds |
+        | every pod of the monolith hangs for up to 120 seconds | 45 seconds |
 
     @failover @self-healing @SV-701 @critical @disruptive @needs.destructive @id.283
-    Scenario Outline: No reader notices that <one or every pod> of the listings service <is killed or hangs>
-      When <one or every pod> of the listings service <is killed or hangs>
+    Scenario Outline: No reader notices that <the listings service fails>
+      When <the listings service fails>
       Then customers are served by monolith and listings service again within <time>
       And no requests fail
       And everything that was confirmed to customers is stored exactly once
 
       Examples: The listings service crashes or hangs
-        | one or every pod | is killed or hangs          | time       |
-        | a pod            | is killed without warning   | 30 seconds |
-        | every pod        | hangs for up to 120 seconds | 45 seconds |
+        | the listings service fails                                    | time       |
+        | a pod of the listings service is killed without warning       | 30 seconds |
+        | every pod of the listings service hangs for up to 120 seconds | 45 seconds |
 
     @self-healing @SV-701 @disruptive @needs.destructive @id.284
     Scenario: A listings service that hangs only for a moment is not restarted

@@ -36,7 +36,7 @@ Feature: Failure of the listings service
     @failover @SV-613 @disruptive @needs.destructive @id.290
     Scenario: An outage never looks like a missing listing or an empty search
       When every pod of the listings database is stopped for up to 60 seconds
-      And meanwhile 5 invited customers open and search for a listing one after the other
+      And meanwhile 5 invited customers each open and search for a listing
       Then everybody gets the right listing
       And every answer comes within 750 milliseconds
       When an invited customer opens an unknown listing

@@ -30,7 +30,7 @@ TOPICS = {
     "Deployments and maintenance": ("release", "command"),
     "Background jobs and queues": ("job", "queue"),
     "Health": ("readiness", "lookup", "platform"),
-    "Ingress and network": ("entrance",),
+    "Ingress and network": ("ingress",),
     "Capacity and configuration": ("capacity", "configuration"),
     "Metrics, logs and refused requests": ("health", "refusal"),
 }

@@ -116,6 +116,8 @@ JS-1002:
   all of this is counted exactly once: the metrics count every request exactly once
 JS-1003:
   it is known how busy every instance was in the last 60 seconds: the CPU and memory metrics of every pod are at most 60 seconds old
+JS-1051:
+  the pod may use 20 % of a CPU core and 128 MiB of memory, unless the profile sets other values: the pod gets the profile's limits, in the example 20 % of a CPU core and 128 MiB of memory
 JS-1052:
   at least 10 % of every resource is left: at least 10 % of every resource quota is left at the system's maximum size
 JS-1101:

@@ -20,6 +20,22 @@ synonyms:
 # Former step -> the steps that together do and check the same. If only today's has {store}, that is the store which
 # an earlier step of the scenario has looked up.
 steps:
+  "the system has this quota, unless the profile sets other values:":
+    - "the system has the quota that the profile lists, which in the example is:"
+  "the autoscaler has these settings, unless the profile sets other values:":
+    - "the autoscaler has the settings that the profile lists, which in the example are:"
+  the pod may use {cpu} of a CPU core and {memory} MiB of memory, unless the profile sets other values:
+    - the pod gets the profile's limits, in the example {cpu} of a CPU core and {memory} MiB of memory
+  no part of the cloud has a deliberate defect switched on:
+    - every part of the cloud answers without an error
+  the operator runs the nine readiness checks of the marketplace:
+    - the readiness of the marketplace is looked up
+  the operator checks the health of the listings service:
+    - the health of the listings service is looked up
+  meanwhile {actions} one after the other:
+    - "{actions} one after the other"
+  meanwhile {actions} at the same moment:
+    - "{actions} at the same moment"
   the application runs with as few instances as agreed:
     - the application runs with its minimum number of pods
   the website runs with as few instances as agreed:
@@ -1192,6 +1208,8 @@ values:
 
 # Former words of an example system, in any step -> today's.
 phrases:
+  people of every kind: customers and staff
+  a web server with settings of every kind: a web server with its own command, variables, volume and size
   a stranger sends a false renewal code once: a stranger sends a false refresh token once
   somebody logs in once: a stranger tries to log in once
   somebody shows a session at three protected pages once: a stranger opens three protected pages with a false session, once

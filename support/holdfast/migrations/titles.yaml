@@ -160,6 +160,10 @@ queue:
     the primary queue server crashes: the leading queue server crashes
     the primary queue server hangs for up to 90 seconds: the leading queue server freezes for up to 90 seconds
 web:
+  reworded_again:
+    No requests fail when a new version of the website is deployed: No requests fail when the website is redeployed
+    Customers stay signed in when a new version of the website is deployed: Customers stay signed in when the website is redeployed
+    No job is lost or done twice when a new version is deployed: No job is lost or done twice when the workers are redeployed
   features:
     Background jobs of a website: Work that a website does in the background
     Confirmed data of a website: What a website has confirmed
@@ -167,7 +171,7 @@ web:
     A website at its public address: A website under its public address
     A website that loses a node: A website without one of its machines
   scenarios:
-    No job is lost or done twice when a new version is deployed: No job is lost or done twice when a new version is released
+    No job is lost or done twice when the workers are redeployed: No job is lost or done twice when a new version is released
     Customers are not left waiting while DNS does not respond: Customers are not left waiting while the name service is silent
     Customers are not left waiting while a pod of the website loses 5 % of its packets: Customers are not left waiting while an instance of the website loses 5 % of its packets
     Customers are not left waiting while a pod of the website sends its packets 100 milliseconds late: Customers are not left waiting while an instance of the website sends its packets 100 milliseconds late
@@ -178,12 +182,12 @@ web:
     Almost no requests fail when a pod of the website is killed: Hardly anybody notices when an instance of the website is killed
     A pod of the website that hangs is taken out of service and comes back: An instance of the website that hangs is taken out of service and comes back
     Maintenance may stop only one pod of the website at a time: Maintenance may stop only one instance of the website at a time
-    No requests fail when a new version of the website is deployed: Nobody is turned away when a new version of the website is released
+    No requests fail when the website is redeployed: Nobody is turned away when a new version of the website is released
     No requests fail while a version of the website cannot be downloaded: Nobody is turned away while a version of the website cannot be downloaded
     Customers get the page through every ingress address: Customers get the page through every entrance
     The certificate of the website is trusted at every ingress address: The certificate of the website is trusted at every entrance
     Customers stay signed in when a pod of the website is killed: Customers stay signed in when an instance of the website is killed
-    Customers stay signed in when a new version of the website is deployed: Customers stay signed in when a new version of the website is released
+    Customers stay signed in when the website is redeployed: Customers stay signed in when a new version of the website is released
     Customers are not left waiting while the database or cache of the website does not respond: Customers are not left waiting while the database or cache of the website is silent
     Customers are served again soon after a node has lost its power: Customers are served again soon after a machine has lost its power
     No requests fail when a node is drained for maintenance: Nobody is turned away when a machine is emptied for maintenance

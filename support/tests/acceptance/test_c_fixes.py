@@ -29,7 +29,7 @@ CASES = [
     ("WB-S-17", ["--tags", "@WB-108"], ["no-disruption-budget"]),
     ("WB-S-18", ["--tags", "@WB-102"], ["no-prestop-pause"]),
     ("WB-S-19", ["--tags", "@WB-105"], ["slow-readiness-probe", "no-restart-after-hang"]),
-    ("WB-S-20", ["--name", "new version of the website is deployed"], ["rollout-gap"]),
+    ("WB-S-20", ["--name", "the website is redeployed"], ["rollout-gap"]),
     ("WB-S-190", ["--tags", "@WB-119"], ["single-replica"]),
     # No printed fix removes the slow start, so the sabotages of notes that have one come last.
     ("WB-S-08.notes", ["--tags", "@WB-113"], ["single-replica"]),

@@ -20,7 +20,7 @@ pytestmark = [
 ]
 
 ORDERS = 20
-RELEASE = "No requests fail when a new version of the website is deployed"
+RELEASE = "No requests fail when the website is redeployed"
 
 
 @pytest.fixture

@@ -44,7 +44,7 @@ def test_a_search_finds_a_guide_and_the_site_loads_nothing_from_elsewhere(site_u
 def test_a_reader_gets_from_the_feature_index_to_a_scenario(site_url):
     with screenshot.new_page() as page:
         page.visit(f"{site_url}/repository/features/index.html")
-        page.evaluate("document.querySelector('article a[href$=\"web/lost_instances.feature.html\"]').click()")
+        page.evaluate("document.querySelector('article a[href$=\"web/lost_pods.feature.html\"]').click()")
         page.wait_for("document.body.innerText.includes('When a pod of the website is killed without warning')")
 
 

@@ -105,6 +105,7 @@ _MAY_USE_INTERNALS = (
     "holdfast_examples/persys_cloud/binding/scaled_up.py",
     "holdfast_examples/persys_cloud/binding/victims.py",
     "holdfast_examples/svetu/binding/grpc.py",
+    "steps/examples/bud_stack_steps.py",
     "steps/examples/health_steps.py",
 )
 _IMPURE = {"asyncio", "httpx", "io", "os", "pathlib", "random", "socket", "subprocess", "sys", "threading", "time"}

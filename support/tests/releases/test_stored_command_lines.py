@@ -29,8 +29,10 @@ def test_every_tag_is_known(old: Path) -> None:
     tags.validate_tags([" or ".join(f"@{word}" for word in current)])
 
 
-def test_no_feature_has_moved_since_15a9604(old: Path) -> None:
-    assert [file for file in old.glob("features/**/*.feature") if not (CHECKOUT / file.relative_to(old)).exists()] == []
+def test_no_feature_has_moved_unless_the_changelog_names_it(old: Path) -> None:
+    changelog = (CHECKOUT / "support/docs/changelog.md").read_text(encoding="utf-8")
+    moved = [file for file in old.glob("features/**/*.feature") if not (CHECKOUT / file.relative_to(old)).exists()]
+    assert [file.name for file in moved if file.name not in changelog] == []
 
 
 def test_auto_is_the_own_cluster_unless_a_kubeconfig_is_named_for_holdfast(tmp_path: Path) -> None:

@@ -21,7 +21,7 @@ from holdfast.runner.inapplicable_steps import find_inapplicable_steps
 from support.tests.runner.test_traffic_plan import BACK, BROWSING, scenario_of
 from support.tests.runner.test_wording import PROFILE, of_team, step, steps_for
 
-SHIPPED = str(shipped_dir() / "features/web/lost_instances.feature")
+SHIPPED = str(shipped_dir() / "features/web/lost_pods.feature")
 
 
 @pytest.mark.parametrize("fault", ["When the primary database crashes", "When the leading database crashes"])

@@ -166,6 +166,7 @@ def releases(workloads: Iterable[str]) -> Mapping[str, Callable[[World], Release
     return {
         "a new version": working(""),
         "a new version of the website": working(""),
+        "the current version of the website": working(""),
         **{f"a new version of the {workload}": working(workload) for workload in workloads},
         **{f"a version with {defect}": defective(defect) for defect in _DEFECTS},
     }

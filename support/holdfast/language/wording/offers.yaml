@@ -35,7 +35,9 @@ needs:
     [autoscaler, number of pods, a rush, the rush, enough pods, one pod too few, one pod too many]
   workloads.reaches: [try to reach, every attempt is blocked]
   web: [customer, customers, requests to the other pods, hanging pod, DNS, the page, the response status]
-  workloads: [a new version, a version, the deployment, the release, two pods, the second pod, every pod uses]
+  workloads:
+    [a new version, a version, the current version, the deployment, the release, two pods, the second pod,
+     every pod uses]
   web.job: [job, jobs]
   web.sign_in: [signed in, signed out]
   web.write: [customers are writing, customers are saving data, confirmed to customers]

@@ -19,6 +19,7 @@ words:
   does not respond: [is silent]
   drained: [emptied for maintenance]
   deployed: [released]
+  the workers are redeployed: [the workers are replaced by a new version]
   DNS: [the name service, name service]
   from the DNS: [from DNS]
   Patroni on: [the watchdog of, the Patroni of, Patroni of]

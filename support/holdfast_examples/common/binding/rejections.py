@@ -7,7 +7,16 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 from typing import ClassVar
 
-from holdfast import ComplaintMatcher, HttpResponse, Unknown, format_value, throughout, without_complaints
+from holdfast import (
+    ComplaintMatcher,
+    HttpResponse,
+    Unknown,
+    World,
+    expect,
+    format_value,
+    throughout,
+    without_complaints,
+)
 from holdfast.plugin.checks import Forbidden, HttpResponses, RejectionReason
 from holdfast_examples.common.binding.responses import describe_status
 
@@ -127,6 +136,13 @@ def _message_problems(response: HttpResponse) -> Iterator[str]:
         yield f"with technical details ({technical[0]}): {message}"
     if not response.json_field("error.code") or response.json_field("requestId") != response.request_id:
         yield "without an error code, or without the request ID"
+
+
+def assert_rejected_because(world: World, reason: str) -> None:
+    """Raise Broken unless the latest invalid requests were all rejected for the reason with this text."""
+    requests = world.things.latest(Forbidden)
+    matcher = is_rejected_because(world.installation.reason(reason))
+    expect(requests, matcher, f"{requests.title()} was not rejected with the expected error")
 
 
 def is_rejected_because(reason: RejectionReason) -> ComplaintMatcher[Forbidden]:

@@ -312,9 +312,9 @@ CONTROLS: dict[str, Control] = {
         LeakMeasurements(make_usage(), [], [1.0] * 50 + [1.1] * 50),
         LeakMeasurements(make_usage(), [], [1.0] * 50 + [1.3] * 50),
     ),
-    "deliberate defects of the cloud": thing(
-        component_health.ComponentResponses([], 0.1, ["s1"], []),
-        component_health.ComponentResponses([], 0.1, ["s1"], ["sign-body-only in the agent"]),
+    "answers of the parts of the cloud": thing(
+        component_health.ComponentResponses([], 0.1, ["s1"]),
+        component_health.ComponentResponses([], 0.1, []),
     ),
     "real size of a server": thing(_server_listing(4), _server_listing(8)),
     "names in the certificates": thing(

@@ -6,6 +6,7 @@ import time
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from functools import partial
+from typing import Any
 
 from holdfast import ComplaintMatcher, SqlError, Unknown, World, attach_table, without_complaints
 from holdfast_examples.common.binding import stores
@@ -85,18 +86,23 @@ def _check_grpc_port(world: World) -> Sequence[str]:
     return [f"{address}: {problem}"] if problem else []
 
 
-# The nine smoke checks of svetu's test document, in the order in which they are reported. Each returns its problems.
+# The nine smoke checks of svetu's test document, by their names in the feature. Each returns its problems.
 CHECKS: Mapping[str, Callable[[World], Sequence[str]]] = {
-    "the health of the listings service": _check_pod_health,
-    "the gRPC port of the listings service": _check_grpc_port,
-    "a first call to the listings service": _build_request_check(DIRECT, _LIST_ACTION),
-    **{f"the {name}": partial(_check_schema, name) for name in DATABASES.values()},
-    "the search index": _build_request_check(DIRECT, _SEARCH_ACTION),
-    "a call through the monolith": _build_request_check(INVITED, "open a listing"),
-    "the rollout settings": lambda world: rollout.inspect_rollout_settings(world).differences(),
-    "ten concurrent readers": _build_request_check(DIRECT, "open a listing", _CONCURRENT_READERS),
+    "every pod of the listings service reports that it is ready": _check_pod_health,
+    "the listings service can be reached at its internal address": _check_grpc_port,
+    "the listings service answers a first call": _build_request_check(DIRECT, _LIST_ACTION),
+    **{f"the {name} has all its tables": partial(_check_schema, name) for name in DATABASES.values()},
+    "a search finds a listing": _build_request_check(DIRECT, _SEARCH_ACTION),
+    "the monolith passes a request on to the listings service": _build_request_check(INVITED, "open a listing"),
+    "the monolith uses the chosen roll-out settings": lambda world: rollout.inspect_rollout_settings(
+        world
+    ).differences(),
+    "ten readers get a listing at the same moment": _build_request_check(DIRECT, "open a listing", _CONCURRENT_READERS),
 }
-HEALTH_CHECKS = ("the health of the listings service", "a first call to the listings service")
+HEALTH_CHECKS = (
+    "every pod of the listings service reports that it is ready",
+    "the listings service answers a first call",
+)
 
 
 @dataclass(frozen=True, slots=True)
@@ -124,6 +130,14 @@ class SmokeCheckResults:
 def pass_within(limit: float) -> ComplaintMatcher[SmokeCheckResults]:
     """Match if every smoke check passed, and together they took at most `limit` seconds."""
     return without_complaints(f"every check passed, all within {limit:g} s", lambda results: results.complaints(limit))
+
+
+def read_check_names(table: Any) -> list[str]:
+    """Return the column `check` of a step's table. Raise Unknown if it is missing, or names an unknown check."""
+    names = [str(row.get("check")) for row in table or ()]
+    if not names or set(names) - CHECKS.keys():
+        raise Unknown(f"the step needs a table with the column `check`, and values from this list: {'; '.join(CHECKS)}")
+    return names
 
 
 def run_smoke_checks(world: World, names: Iterable[str] = CHECKS) -> SmokeCheckResults:

@@ -54,7 +54,7 @@ WORDS: Mapping[str, Mapping[str, object] | Iterable[str]] = {
     "Pretence": {"tries to change the listing of a seller": access_checks.try_wrong_credentials},
     "Credentials": access_checks.CREDENTIALS,
     "Who": {singular: kind for singular, _, kind in _PEOPLE},
-    "People": {plural: kind for _, plural, kind in _PEOPLE} | {"people of every kind": market.MIXED},
+    "People": {plural: kind for _, plural, kind in _PEOPLE} | {"customers and staff": market.MIXED},
     "Deed": _DEEDS,
     "Deeds": list(visits.ACTIONS),
     "Stage": rollout.STAGES,

@@ -11,8 +11,10 @@ from typing import Any
 import pytest
 
 from holdfast.base.errors import Unknown
+from holdfast.base.feature_files import read
 from holdfast.base.matchers import ComplaintMatcher
 from holdfast.base.matchers.base import mismatch
+from holdfast.base.paths import shipped_dir
 from holdfast.observer.clients.http import HttpRequest, HttpResponse
 from holdfast.profiles import load_profile
 from holdfast_examples.common.binding.rejections import is_rejected_because
@@ -369,15 +371,32 @@ def test_a_wrong_routing_log_is_described(actual: routing_logs.RoutingLogs, mess
     assert message in mismatch(routing_logs.show_correct_routing(), actual)
 
 
+def test_the_feature_lists_all_nine_smoke_checks() -> None:
+    feature = read(shipped_dir() / "features/svetu/operating/readiness.feature")
+    tables = [step.table for scenario in feature.walk_scenarios() for step in scenario.steps if step.table]
+    names = [readiness.read_check_names(table) for table in tables]
+    assert names == [list(readiness.CHECKS), list(readiness.HEALTH_CHECKS)]
+
+
+@pytest.mark.parametrize("table", [None, [], [{"check": "a typo"}], [{"other": "a search finds a listing"}]])
+def test_a_table_without_known_checks_is_refused(table: Any) -> None:
+    with pytest.raises(Unknown, match="values from this list"):
+        readiness.read_check_names(table)
+
+
 def test_the_nine_smoke_checks_report_failures_and_delays() -> None:
     passing = readiness.SmokeCheckResults(dict.fromkeys(readiness.CHECKS, ((), 0.5)))
     assert not passing.complaints(10)
     late = replace(
-        passing, checks={**passing.checks, "the gRPC port of the listings service": (["nobody listens there"], 3.5)}
+        passing,
+        checks={
+            **passing.checks,
+            "the listings service can be reached at its internal address": (["nobody listens there"], 3.5),
+        },
     )
     assert late.complaints(5) == [
-        "the gRPC port of the listings service: nobody listens there",
-        "the gRPC port of the listings service: the check took 3.5 s, and the limit is 3 s",
+        "the listings service can be reached at its internal address: nobody listens there",
+        "the listings service can be reached at its internal address: the check took 3.5 s, and the limit is 3 s",
         "all checks together took 7.5 s, and the limit is 5 s",
     ]
     assert len(passing.checks) == 9

@@ -6,6 +6,7 @@ Feature: Sentences about the platform for models can fail
   Scenario Outline: The accepted twin
     Given a shop whose "accepted twin" is "<state>"
     Then the same request is accepted without the mistake
+    And the customer's other session and a new log-in still work
 
     Examples:
       | state  |
@@ -17,6 +18,7 @@ Feature: Sentences about the platform for models can fail
     Then the old session is refused everywhere within 1 second because nobody is logged in
     And the old key is refused everywhere within 1 second because nobody is logged in
     And a question to the model is refused everywhere within 1 second because nobody is logged in
+    And the new log-in does not bring the old session back
 
     Examples:
       | state  |
@@ -333,6 +335,9 @@ Feature: Sentences about the platform for models can fail
     Given a shop whose "refusal of several requests" is "<state>"
     Then each of these requests is refused because nobody is logged in
     And the last request is refused because nobody is logged in
+    And a log-in with the old password is refused because nobody is logged in
+    And the usage page is refused because nobody is logged in
+    And each order that does not fit is refused because nobody is logged in
 
     Examples:
       | state  |

@@ -24,6 +24,7 @@ Feature: Every sentence about customers can fail
   Scenario Outline: The customers turned away
     Given a shop whose "customers turned away" is "<state>"
     Then no requests fail
+    And no question to the model fails
 
     Examples:
       | state  |

@@ -528,9 +528,9 @@ Feature: Sentences about the cloud can fail
       | well   |
       | broken |
 
-  Scenario Outline: The deliberate defects of the cloud
-    Given a shop whose "deliberate defects of the cloud" is "<state>"
-    Then no part of the cloud has a deliberate defect switched on
+  Scenario Outline: The answers of the parts of the cloud
+    Given a shop whose "answers of the parts of the cloud" is "<state>"
+    Then every part of the cloud answers without an error
 
     Examples:
       | state  |

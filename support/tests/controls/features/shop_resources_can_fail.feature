@@ -5,7 +5,7 @@ Feature: The steps that show the shop's own limits can fail
 
   Scenario Outline: The quota of the shop
     Given a shop whose "quota of the shop" is "<state>"
-    Then the system has this quota, unless the profile sets other values:
+    Then the system has the quota that the profile lists, which in the example is:
       | pods |
       | 30   |
 
@@ -16,7 +16,7 @@ Feature: The steps that show the shop's own limits can fail
 
   Scenario Outline: The autoscaler of the shop
     Given a shop whose "autoscaler of the shop" is "<state>"
-    Then the autoscaler has these settings, unless the profile sets other values:
+    Then the autoscaler has the settings that the profile lists, which in the example are:
       | maximum pods |
       | 5            |
 
@@ -27,7 +27,7 @@ Feature: The steps that show the shop's own limits can fail
 
   Scenario Outline: The default limits of the shop
     Given a shop whose "default limits of the shop" is "<state>"
-    Then the pod may use 20 % of a CPU core and 128 MiB of memory, unless the profile sets other values
+    Then the pod gets the profile's limits, in the example 20 % of a CPU core and 128 MiB of memory
 
     Examples:
       | state  |

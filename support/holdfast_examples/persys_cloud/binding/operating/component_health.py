@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import math
 import time
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
@@ -29,14 +30,13 @@ _READY = CloudCheck("every component ready", "A component is still not ready aft
 
 @dataclass(frozen=True, slots=True)
 class ComponentResponses(TimedResponses, Inspection):
-    """Each pod's responses to a health check and a real request, a timed DNS lookup, and the active sabotages."""
+    """Each pod's responses to a health check and a real request, and a timed DNS lookup."""
 
     late_headline: ClassVar[str] = "A component does not respond"
-    mismatch_headline: ClassVar[str] = "A deliberate defect is switched on"
+    mismatch_headline: ClassVar[str] = "A component responds with an error"
     answers: Sequence[tuple[str, HttpResponse]]
     dns_s: float
     schedulers_in_dns: Sequence[str]
-    defects: Sequence[str]
 
     def late_or_failed(self, limit: float) -> Sequence[str]:
         """Return a problem for each request or DNS lookup that failed or took longer than `limit` seconds."""
@@ -52,8 +52,8 @@ class ComponentResponses(TimedResponses, Inspection):
         return problems
 
     def differences(self) -> Sequence[str]:
-        """Return the sabotages (deliberate defects) that are switched on."""
-        return self.defects
+        """Return a problem for each request or DNS lookup that failed, however long it took."""
+        return self.late_or_failed(math.inf)
 
     def __str__(self) -> str:
         return "\n".join(
@@ -62,7 +62,10 @@ class ComponentResponses(TimedResponses, Inspection):
 
 
 def probe_components(world: World) -> ComponentResponses:
-    """Send test requests to every pod that is not terminating, ready or not, and to the Services and DNS."""
+    """Send test requests to every pod that is not terminating, ready or not, and to the Services and DNS.
+
+    Raise Unknown if one of the example's sabotages is active, because the responses would then prove nothing.
+    """
     cloud = cloud_of(world)
     pods: list[tuple[str, Pod]] = []
     for part in cloud.profile.workloads:
@@ -97,7 +100,9 @@ def probe_components(world: World) -> ComponentResponses:
         snapshot = metric_checks.scrape_metrics(cloud, PROGRAMS)
         for part in PROGRAMS:
             sabotages.extend(f"{name} in the {part}" for name in snapshot.labels(part, "sabotage_active"))
-    return ComponentResponses(results, dns_s, schedulers, sabotages)
+    if sabotages:
+        raise Unknown(f"a sabotage of the example is still active: {', '.join(sabotages)}")
+    return ComponentResponses(results, dns_s, schedulers)
 
 
 @dataclass(frozen=True, slots=True)

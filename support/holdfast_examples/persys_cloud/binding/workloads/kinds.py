@@ -134,7 +134,7 @@ def _unknown_image(cloud: Cloud) -> Order:
 
 KINDS: Mapping[str, OrderFactory] = {
     "a web server": web_server,
-    "a web server with settings of every kind": with_every_setting,
+    "a web server with its own command, variables, volume and size": with_every_setting,
     "a web server that takes most of a server": _large_web_server,
     "a job that succeeds": partial(job, PRINT_LINES=20, RUN_SECONDS=2),
     "a job that ends with an error": partial(job, code=_ERROR_EXIT_CODE, PRINT_LINES=7, RUN_SECONDS=2),

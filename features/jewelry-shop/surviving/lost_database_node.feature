@@ -1,4 +1,4 @@
-@failover
+@failover @destructive @needs.nodes.3 @needs.destructive
 Feature: Sales survive the loss of a node
 
   A shop runs on several computers, called nodes. Each node can lose its power or its network at
@@ -11,7 +11,7 @@ Feature: Sales survive the loss of a node
 
   Rule: Losing the node of the primary database stops sales for at most 45 seconds, and loses no confirmed sale
 
-    @JS-511 @critical @destructive @needs.nodes.3 @needs.node_power @needs.destructive @id.175
+    @JS-511 @critical @needs.node_power @id.175
     Scenario: Customers can buy again soon after the node of the primary database loses its power
       When the node of the primary database loses its power
       Then customers can buy again within 45 seconds
@@ -20,7 +20,7 @@ Feature: Sales survive the loss of a node
       Then the database is healthy again within 120 seconds
       And every confirmed sale is stored exactly once
 
-    @JS-512 @critical @destructive @needs.nodes.3 @needs.node_network @needs.destructive @id.176
+    @JS-512 @critical @needs.node_network @id.176
     Scenario: A primary database that is cut off from the network is replaced, and no sale is lost
       Given a client on this node keeps writing to the primary database
       When the node of the primary database is cut off from the network for 50 seconds
