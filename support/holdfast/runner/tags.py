@@ -87,10 +87,7 @@ _SECTIONS = ("workloads", *KINDS, "web", "fault_proxy", "traces")
 
 def _profile_needs() -> dict[str, str]:
     """Return the @needs tags for a profile's sections and for its `lacks` keys, each with its description."""
-    not_lacking = {
-        f"needs.{name}": f"a profile without `lacks.{name}`, the key that says {field.description}"
-        for name, field in Lacks.model_fields.items()
-    }
+    not_lacking = {f"needs.{name}": f"a profile without `lacks.{name}`" for name in Lacks.model_fields}
     sections = {f"needs.{name}": f"a profile with the key `{name}`" for name in _SECTIONS}
     return not_lacking | sections
 

@@ -40,24 +40,22 @@ EXAMPLES = {
 _LAB_COMMANDS = ("doctor", "up", "load", "prove", "down")
 _LAB = "../../holdfast_lab/README.md"
 _NOTES = {
-    "init": "[Drafts](drafts.md) explains `--openapi`, `--har` and `--curl`.",
-    "discover": "[Profiles](profiles.md) explains the result.",
-    "profile": "See [Check a profile](profiles.md#check-a-profile).",
-    "test": "It runs the shipped features that the profile promises, and your own. See [Running](running.md).",
-    "watch": "See [Watch](watch.md).",
-    "steps": "[Steps](steps.md) lists all shared steps.",
-    "report": "[Results](results.md) explains the report.",
-    "status": "See [Clean-up](journeys.md#clean-up).",
-    "rights": "[Permissions](permissions.md) explains each set.",
-    "uninstall": "See [Uninstall](running.md#uninstall).",
-    "upgrade": "See [Upgrading](../project/upgrading.md).",
-    "kubectl": "Everything after `kubectl` goes to kubectl, so put holdfast's own options before it.",
-    "prove": "A sabotage is a deliberate defect. See [the examples](../../holdfast_examples/README.md).",
+    "init": "See [Generate the profile](../set-up.md#generate-the-profile) and "
+    "[Record a journey](../journeys.md#record-a-journey).",
+    "profile": "See [Check the profile](../set-up.md#check-the-profile).",
+    "test": "See [Run the tests](../set-up.md#run-the-tests).",
+    "watch": "See [Watch a deployment](../watch.md).",
+    "report": "See [Read the report](../ci.md#read-the-report).",
+    "status": "See [Clean-up](../journeys.md#clean-up).",
+    "rights": "See [Permissions](../safety.md#permissions).",
+    "uninstall": "See [Uninstall](../set-up.md#uninstall).",
+    "upgrade": "See the [changelog](../changelog.md).",
+    "kubectl": "Put holdfast's own options before `kubectl`.",
+    "prove": "See [the examples](../../holdfast_examples/README.md).",
 }
 # The arguments of behave that are most useful with `holdfast test`.
 BEHAVE_OPTIONS = {
-    "PATH": "Run only this feature file or folder, such as `features/postgres`. See "
-    "[the workspace](running.md#the-workspace).",
+    "PATH": "Run only this feature file or folder, such as `features/postgres`.",
     "--tags EXPRESSION": "Select scenarios by [tag](tags.md) or by promise id.",
     "--name TEXT": "Select scenarios by a text or a regular expression in their name. If no name has it, select by the "
     "wording of the fault.",
@@ -80,29 +78,29 @@ EXIT_CODES = {
     ExitCode.NO_DISK_SPACE: "The disk of this machine is full.",
     ExitCode.CONFLICT: "Another run or another cluster is using what holdfast needs. Or holdfast's own cluster "
     f"would have to be [recreated]({_LAB}#recreate-the-cluster).",
-    ExitCode.UNSAFE_TARGET: "A [guard](guards.md) refused a fault, because it would be unsafe. Or something of yours "
-    "has [a name that holdfast needs](ownership.md).",
+    ExitCode.UNSAFE_TARGET: "A [guard](../safety.md#guards) refused a fault, because it would be unsafe. "
+    "Or something of yours has [a name that holdfast needs](../safety.md#ownership).",
     ExitCode.NOTHING_RUN: "No scenario was run.",
     ExitCode.BUILD_FAILED: "A download or a build failed.",
     ExitCode.PLATFORM_FAILED: "The cluster or the system under test did not become ready.",
-    ExitCode.STOPPED: "A [stop condition](faults.md#stop-conditions) has tripped, or could not be read. This code "
+    ExitCode.STOPPED: "A [stop condition](../safety.md#stop-conditions) has tripped, or could not be read. This code "
     "takes precedence over the run's other results.",
-    ExitCode.COMMAND_FAILED: "[Your own command](watch.md) failed. This code takes precedence over the verdict.",
+    ExitCode.COMMAND_FAILED: "[Your own command](../watch.md) failed. This code takes precedence over the verdict.",
     ExitCode.COMMAND_NOT_RUN: "Your own command was not run, because holdfast could not start measuring.",
     ExitCode.INTERRUPTED: "The command was stopped by Ctrl-C or SIGTERM.",
     ExitCode.UNREAD: "The program that read the output closed the pipe, as `head` does.",
 }
 
 VARIABLES = {
-    "HOLDFAST_PROFILE": "The [profiles](profiles.md) under test, separated by commas. It is the same as `--profile`.",
+    "HOLDFAST_PROFILE": "The profiles under test, separated by commas. It is the same as `--profile`.",
     "HOLDFAST_KUBECONFIG": "The kubeconfig file. It is the same as `--kubeconfig`.",
     "HOLDFAST_CONTEXT": "The kubeconfig context. It is the same as `--context`.",
-    "KUBECONFIG": "Your usual kubeconfig. [Which cluster](running.md#which-cluster) gives the order of precedence.",
+    "KUBECONFIG": "Your usual kubeconfig. See [Choose the cluster](../set-up.md#choose-the-cluster).",
     "HOLDFAST_PLATFORM": "The kind of cluster. `kind`, `k3d` and `embedded` choose one that holdfast creates. "
     "`existing` never chooses one of those. `auto` means the one that holdfast has created, else `kind` if a Docker "
     "Engine is installed, else `embedded`; with `HOLDFAST_KUBECONFIG`, it means `existing`. Without this variable, "
     "`holdfast up` chooses as for `auto`.",
-    "HOLDFAST_NODE_IMAGE": "The node image of a new [kind or k3d cluster](../guides/use-k3d-or-kind.md), and with it "
+    "HOLDFAST_NODE_IMAGE": "The node image of a new [kind or k3d cluster](../set-up.md#use-kind-or-k3d), and with it "
     "the Kubernetes version, such as `kindest/node:v1.34.3`.",
     "HOLDFAST_POD_SUBNET": "The IPv4 subnet for the pods of a new kind or k3d cluster.",
     "HOLDFAST_SERVICE_SUBNET": "The IPv4 subnet for the Services of a new kind or k3d cluster.",
@@ -115,7 +113,7 @@ VARIABLES = {
     "lower-case letters and digits, and is random by default. If you set it, give each cluster its own value.",
     "HOLDFAST_SEED": "The seed of the scenario order. It is the same as `--seed`.",
     "KEEP": "Which scenarios keep their test data: `none` (the default), `failed` or `all`.",
-    "ALLURE_TESTPLAN_PATH": "An [Allure test plan](behave.md), which limits the run to its scenarios.",
+    "ALLURE_TESTPLAN_PATH": "An [Allure test plan](../ci.md#your-own-allure), which limits the run to its scenarios.",
     "CI": "If set, holdfast prints plain lines, as it does without a terminal.",
     "NO_COLOR": "If set, holdfast prints no colours.",
     "HOLDFAST_ROUTE": f"Where [the embedded cluster]({_LAB}) gets its programs: `prebuilt` or `compiled`.",
@@ -125,17 +123,9 @@ VARIABLES = {
 }
 
 _INTRODUCTION = """\
-This page lists every command of `holdfast` with its options, followed by the [exit codes](#exit-codes) and the
-[environment variables](#environment-variables). `holdfast COMMAND --help` prints the same options. You will usually
-start with these three:
-
-```bash
-holdfast init --namespace shop
-holdfast profile check
-holdfast test --tags @smoke
-```
+This page lists every command of `holdfast` with its options, the [exit codes](#exit-codes) and the
+[environment variables](#environment-variables).
 """
-_USAGE_WIDTH = 100
 
 
 def parsers() -> dict[str, argparse.ArgumentParser]:
@@ -161,10 +151,7 @@ def _blocks() -> Iterator[str]:
     yield f"These commands are for [holdfast's own cluster]({_LAB}) and its examples:"
     yield _overview(summaries, _LAB_COMMANDS)
     yield "## Common options"
-    yield markdown.paragraph(
-        "Every command takes these options, before or after its name. [Which cluster](running.md#which-cluster) "
-        "explains what applies without them. `holdfast --version` prints the version."
-    )
+    yield "Every command takes these options, before or after its name."
     yield _options_table(cli._common_options()._actions)
     for name, parser in parsers().items():
         yield from _command(name, summaries[name], parser)
@@ -173,7 +160,7 @@ def _blocks() -> Iterator[str]:
     yield markdown.paragraph(
         "holdfast may refuse one scenario and still run the others. If that kind of refusal is the run's only "
         "problem, the run ends with its code. With several kinds of problem, it ends with 1. "
-        "[Troubleshoot](../guides/troubleshoot.md) says what to do about each code."
+        "[Troubleshooting](../troubleshooting.md#by-exit-code) says what to do about each code."
     )
     yield "## Environment variables"
     yield markdown.table(["variable", "meaning"], [[f"`{name}`", meaning] for name, meaning in VARIABLES.items()])
@@ -190,36 +177,11 @@ def _command(name: str, summary: str, parser: argparse.ArgumentParser) -> Iterat
     epilog = "" if name == "test" else (parser.epilog or "").partition(" Example: ")[0]
     yield f"## `holdfast {name}`"
     yield markdown.paragraph(f"{summary} {_with_code_spans(epilog)} {_NOTES.get(name, '')}")
-    if actions:
-        yield markdown.code_block("text", _usage(name, parser, actions))
-        yield "For example:"
     yield markdown.code_block("bash", EXAMPLES[name])
     yield _options_table(action for action in actions if action.help)
     if name == "test":
-        yield "All other arguments go to [behave](behave.md). These are the most useful ones:"
+        yield "All other arguments go to behave. These are the most useful ones:"
         yield markdown.table(["argument", "description"], [[f"`{key}`", text] for key, text in BEHAVE_OPTIONS.items()])
-
-
-def _usage(name: str, parser: argparse.ArgumentParser, actions: list[argparse.Action]) -> list[str]:
-    """Return the lines of a command's usage. argparse's own depend on the terminal and the version of Python."""
-    if parser.usage:
-        return [parser.usage % {"prog": f"holdfast {name}"}]
-    words: list[str] = []
-    for action in sorted(actions, key=lambda action: action.choices != ["check"]):
-        group = next((group for group in parser._mutually_exclusive_groups if action in group._group_actions), None)
-        if group is None:
-            is_optional = action.option_strings and not action.required
-            words.append(f"[{_spelling(action)}]" if is_optional else _spelling(action))
-        elif action is group._group_actions[0]:
-            words.append(f"[{' | '.join(map(_spelling, group._group_actions))}]")
-    if parser.get_default("behave") is not None:
-        words.append("[BEHAVE_ARGUMENT ...]")
-    lines = [f"holdfast {name}"]
-    for word in words:
-        if len(lines[-1]) + len(word) >= _USAGE_WIDTH:
-            lines.append("   ")
-        lines[-1] += f" {word}"
-    return lines
 
 
 def _spelling(action: argparse.Action) -> str:

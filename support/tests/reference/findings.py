@@ -16,26 +16,10 @@ from support.tests.reference import markdown
 
 _GENERAL = "Any workload or store"
 _INTRODUCTION = """\
-This page lists the code of every [finding](../concepts/overview.md#finding). A finding is a setting that puts a promise
-at risk. `holdfast init`, `holdfast discover` and `holdfast profile check` print it with its code in square brackets:
+A finding is a setting that puts a promise at risk. holdfast prints it with one of these codes in square brackets, such
+as `[single-replica]`. Where no promise is listed, they depend on your installation, and the printed finding names them.
 
-```text
-sessions: the master confirms writes without any replica (min-replicas-to-write 0) (RD-110) \
-[redis-writes-without-replica]
-  So holdfast does not isolate a writable member unless `allow.data_loss` names the store.
-```
-
-A code stays the same in later releases, but the wording may change. Each code below links to the file that defines it.
-[Fixes](fixes.md) explains the advice that comes with a finding, and how to add a finding of your own.
-
-For some findings, the promises at risk depend on your installation. Their column is then empty here, and the printed
-finding names them in parentheses.
-
-## The column `stops`
-
-Some findings mean that a test could cost you data. holdfast then leaves that part of the test out, as
-[Guards](guards.md#what-a-finding-stops) explains in full. If the column is empty, the finding is only advice, unless
-its description says otherwise.
+Some findings [stop a fault](../safety.md#what-a-finding-stops) that could cost you data. The column `stops` says which:
 """
 
 

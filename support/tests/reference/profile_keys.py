@@ -39,34 +39,15 @@ _LITERAL = re.compile(
 _PATH = re.compile(r"(?<=such as )/[\w/{}]+")
 
 _INTRODUCTION = """\
-This page lists every key of a [profile](profiles.md), the YAML file that describes your system to holdfast. A small
-profile looks like this:
+This page lists every key of a profile. [Set up your cluster](../set-up.md#generate-the-profile) shows how to make one.
 
-```yaml
-promises: [web, postgres]
-cluster: {namespace: shop}
-workloads:
-  application: {deployment: shop, replicas: 2, port: 8080, service: shop, health: /healthz}
-postgres:
-  orders:
-    statefulset: orders-db
-    service: orders-db
-    account: {user: holdfast, secret: holdfast-db/password, database: shop}
-web:
-  shop: {url: "http://shop:8080", workloads: [application], uses: [orders]}
-```
-
-Each heading below is the full path of a section. `<name>` stands for a name that you choose, such as `orders` above.
-A key with an empty default is optional, and is unset unless its description says otherwise. `<secret>/<key>` names a
-key in a Kubernetes Secret, so that the profile holds no password.
-
-holdfast rejects an unknown key, and suggests the closest one. To check a profile without a cluster, run
-`holdfast profile check --offline`. To complete keys in VS Code, run `holdfast init --editors`.
+Each heading is the full path of a section, and `<name>` stands for a name that you choose. A key with an empty default
+is optional. `<secret>/<key>` names a key in a Kubernetes Secret.
 """
 _NOTES = {
-    "web.<name>.actions.<name>": "[Journeys](journeys.md) shows how actions work together.",
-    "postgres.<name>.restore": "[Backups](backups.md) explains each method.",
-    "etcd.<name>": "It needs the [etcd plugin](../guides/write-a-plugin.md).",
+    "web.<name>.actions.<name>": "[Journeys](../journeys.md) shows how actions work together.",
+    "postgres.<name>.restore": "[Backups](../backups.md#restore-methods) explains each method.",
+    "etcd.<name>": "It needs the [etcd plugin](../extending.md#add-a-store).",
 }
 _EXAMPLES = {
     "limits.<id>": 'limits:\n  PG-102: {"30 seconds": "60 seconds", reason: "Our nodes are slow."}',
@@ -177,10 +158,13 @@ def _blocks() -> Iterator[str]:
         "A plugin for another kind of store adds a top-level key of its own. The keys under `own` are listed in the "
         "README of each [example system](../../holdfast_examples/README.md)."
     )
+    first_by_text: dict[tuple[str, ...], Place] = {}
     for place in TOP_LEVEL.descendants():
         is_top_level = len([key for key in place.path if not key.startswith("<")]) == 1
         yield f"{'##' if is_top_level else '###'} `{place.name}`"
-        yield from _describe(place)
+        blocks = tuple(_describe(place))
+        first = first_by_text.setdefault(blocks, place)
+        yield from blocks if first is place else [f"See [`{first.name}`](#{markdown.anchor_of(first.name)})."]
 
 
 def _describe(place: Place) -> Iterator[str]:

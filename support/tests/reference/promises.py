@@ -26,23 +26,9 @@ SYSTEMS = ("jewelry-shop", "hello-dd", "svetu", "persys-cloud", "bud-stack")
 _SUITE = "suite"
 
 _INTRODUCTION = """\
-This page lists every promise that comes with holdfast. A [promise](../concepts/overview.md#promise) is a requirement
-that one or more scenarios check. Its id is also a tag, so this command checks one promise:
-
-```bash
-holdfast test --tags @PG-102
-```
-
-A run uses the folders that your profile lists under `promises`. Each row below gives:
-
-- **Limit:** the figures that must hold. Your profile can [set others](profiles.md#limits-and-opt-ins). "Pass or fail"
-  marks a promise that has no figure of its own.
-- **Priority:** `--tags @P0` [selects](tags.md#priorities) all promises of the highest priority.
-- **Feature:** the files with the scenarios. A promise marked *on request* runs only
-  [if you name it](profiles.md#promises-on-request).
-
-The catalogue of each section also says which evidence proves a promise. `holdfast catalogue` shows your latest result
-for each one.
+This page lists every promise that comes with holdfast. Its id is also a tag, as in `holdfast test --tags @PG-102`.
+Your profile can [change the limits](../set-up.md#limits-and-opt-ins), and add the promises that are marked
+[on request](../set-up.md#promises-on-request).
 """
 
 
@@ -59,11 +45,10 @@ def render() -> str:
 def _blocks() -> Iterator[str]:
     yield _INTRODUCTION
     yield "## General promises"
-    yield "These need only a profile, and apply to any system with a website, database, cache or queue."
     for folder, title in _GENERAL.items():
         yield from _section(title, folder)
     yield "## The five systems"
-    yield "These belong to the [five example systems](../../holdfast_examples/README.md), and use their own steps."
+    yield "These belong to the [five example systems](../../holdfast_examples/README.md)."
     for system in SYSTEMS:
         yield from _section(system, system)
     yield "## holdfast itself"
@@ -85,16 +70,9 @@ def _section(title: str, folder: str) -> Iterator[str]:
         text = markdown.escape(promise.title)
         if promise.id in _promises_on_request():
             text += " *On request.*"
-        limit = markdown.escape(_limit_of(promise))
+        limit = markdown.escape(promise.shown_limit) or "Pass or fail"
         rows.append([_anchored_id(promise), text, limit, promise.priority, _checked_by(promise)])
     yield markdown.table(["id", "promise", "limit", "priority", "feature"], rows)
-
-
-def _limit_of(promise: Promise) -> str:
-    """Return the limit in plain words. A bare "none" would read as "none lost", so it is spelled out."""
-    if promise.limit_in_words:
-        return promise.limit_in_words
-    return "Pass or fail" if promise.limit == "none" else promise.limit
 
 
 def _link_to_catalogue(folder: str) -> str:

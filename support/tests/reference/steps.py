@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import inspect
 from collections.abc import Iterator, Sequence
+from itertools import chain
 from pathlib import Path
 from typing import Any
 
@@ -20,7 +21,6 @@ from support.tests.reference import markdown
 
 PROFILE = str(Path(__file__).with_name("steps_profile.yaml"))
 _STEPS_DIR = markdown.ROOT / "steps"
-_NOT_OFFERED = "Steps for the example systems"
 _PROXIED = "payment service"  # the workload that the profile routes through the fault proxy
 _READING_ACTION = "finds the order"  # for Then steps, which cannot retry a write
 _FAULT_TYPES = ("Victim", "OneOffFault", "TimedFault")
@@ -34,7 +34,7 @@ _TYPES = {
     "Count": ("number", "A count or an HTTP status code."),
     "Percent": ("percentage", "A share of requests, packets or resources."),
     "Somebody": ("person", "Who acts. Each person has a session of their own."),
-    "SiteAction": ("action", "One of the [actions](journeys.md) of a website in your profile."),
+    "SiteAction": ("action", "One of the [actions](../journeys.md) of a website in your profile."),
     "Part": ("part", "A workload or a store of your profile, by its name or by a word such as `database`."),
     "Complete": ("part or website", "Any part, or everything that belongs to the website or to the system."),
     "Store": ("store", "A kind of store."),
@@ -59,38 +59,13 @@ _TYPES = {
 _FIXED_WORDS = ("Site", "Group")  # only an example system gives these types a second value
 
 _INTRODUCTION = """\
-This page lists the steps that you can use in any feature. A scenario says what traffic runs, what breaks, and what must
-still hold:
-
-```gherkin
-@disruptive
-Scenario: Nothing is lost when the database crashes
-  Given data is being saved in the database all the time
-  When the primary database crashes
-  Then the database accepts writes again within 30 seconds
-  And no data is lost
-```
-
-Each row below shows one example of a step. The last column says which of its words you can replace, and links to the
-possible values. Text in double quotes is yours to choose. Common synonyms work too, as [Scenarios](scenarios.md)
-explains. A *part* is one workload, database, cache or queue of your profile.
+This page lists the steps that you can use in [your scenarios](../scenarios.md). Each row shows one example. The last
+column says which of its words you can replace, and text in double quotes is yours to choose.
 
 The examples are for a website with the workloads `application` and `payment service`, a PostgreSQL called `orders`,
-a Redis and a Kafka. To see the steps that fit your own profile, or those of an example system, run:
-
-```bash
-holdfast steps                    # one example of each step
-holdfast steps database           # more examples of the steps about a word
-holdfast steps --full database    # their patterns and Python functions
-holdfast steps svetu              # the steps for one of the five systems
-```
+a Redis and a Kafka. `holdfast steps` prints those that fit your own profile.
 """
-_TOPIC_NOTES = {
-    "Faults": f"A scenario with a fault needs the tag `@disruptive`. [{_FAULTS_HEADING}](#targets-and-their-faults) "
-    "lists the combinations, and [Faults](faults.md) says what each one does to the cluster.",
-    _NOT_OFFERED: "These steps are shared too, but they were written for the example systems. "
-    "`holdfast steps` does not offer them for other profiles.",
-}
+_FAULTS_NOTE = f"[{_FAULTS_HEADING}](#targets-and-their-faults) lists the combinations."
 
 
 def render() -> str:
@@ -102,17 +77,18 @@ def render() -> str:
 
 def _blocks(examples: Sequence[ExampleStep]) -> Iterator[str]:
     yield _INTRODUCTION
-    for topic, steps in _steps_by_topic(examples).items():
+    steps_by_topic = _steps_by_topic(examples)
+    for topic, steps in steps_by_topic.items():
         if not steps:
             continue
         yield f"## {topic.partition(':')[0]}"
-        yield markdown.paragraph(_TOPIC_NOTES.get(topic, ""))
+        yield _FAULTS_NOTE if topic == "Faults" else ""
         by_function: dict[Any, list[ExampleStep]] = {}
         for step in steps:
             by_function.setdefault(step.definition.func, []).append(step)
         yield markdown.table(["example", "what it does", "parameters"], map(_row, by_function.values()))
     yield from _targets_and_faults(examples)
-    yield from _parameter_values()
+    yield from _parameter_values(list(chain.from_iterable(steps_by_topic.values())))
 
 
 def _shared_definitions() -> Iterator[tuple[str, Any]]:
@@ -125,8 +101,8 @@ def _shared_definitions() -> Iterator[tuple[str, Any]]:
 
 
 def _steps_by_topic(examples: Sequence[ExampleStep]) -> dict[str, list[ExampleStep]]:
-    """Return one example of each shared step, under the topics of `holdfast steps`."""
-    topics: dict[str, list[ExampleStep]] = {topic: [] for topic in (*TOPICS, "PostgreSQL", "Redis", _NOT_OFFERED)}
+    """Return one example of each step that `holdfast steps` offers, under its topic."""
+    topics: dict[str, list[ExampleStep]] = {topic: [] for topic in (*TOPICS, "PostgreSQL", "Redis")}
     for step_type, definition in _shared_definitions():
         offered = [example for example in examples if example.definition is definition]
         offered.sort(key=lambda example: example.values.get("service", _PROXIED) != _PROXIED)
@@ -136,8 +112,6 @@ def _steps_by_topic(examples: Sequence[ExampleStep]) -> dict[str, list[ExampleSt
             offered = [_make_up_example(step_type, definition)]
         if offered:
             topics[topic_of(definition)].append(offered[0])
-        else:
-            topics[_NOT_OFFERED].append(_make_up_example(step_type, definition))
     return topics
 
 
@@ -197,12 +171,16 @@ def _targets_and_faults(examples: Sequence[ExampleStep]) -> Iterator[str]:
     yield markdown.table(["target", "faults"], rows)
 
 
-def _parameter_values() -> Iterator[str]:
+def _parameter_values(steps: Sequence[ExampleStep]) -> Iterator[str]:
+    """Yield the section with the values of each parameter type that these steps have."""
+    patterns = " ".join(step.definition.pattern for step in steps)
     yield "## Parameter values"
-    yield "The names of workloads, stores and actions come from your profile. The example systems add more values."
+    yield "The names of workloads, stores and actions come from your profile."
     words = vocabulary.phrases_by_type()
     rows = []
     for type_name, (title, meaning) in sorted(_TYPES.items(), key=lambda entry: entry[1]):
+        if f":{type_name}}}" not in patterns:
+            continue
         if type_name == "SiteAction":
             values = "Such as `places an order`."
         elif type_name in words:
