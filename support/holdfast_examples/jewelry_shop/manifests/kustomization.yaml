@@ -4,8 +4,8 @@ kind: Kustomization
 namespace: jewelry-shop
 resources:
   - budget.yaml
-  - fences.yaml
-  - fences-stores.yaml
+  - network-policies.yaml
+  - network-policies-stores.yaml
   - configuration.yaml
   - configuration-backup.yaml
   - configuration-database.yaml

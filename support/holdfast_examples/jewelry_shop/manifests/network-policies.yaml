@@ -1,4 +1,4 @@
-# NetworkPolicies. All traffic is denied unless a policy in this file or in fences-stores.yaml allows it.
+# All traffic is denied unless a policy in this file or in network-policies-stores.yaml allows it.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
