@@ -1,1 +1,1 @@
-"""Publishes the manual: as a site with MkDocs, and inside the wheel."""
+"""Publishes the manual: as a site with Zensical, and inside the wheel."""

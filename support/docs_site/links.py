@@ -34,11 +34,6 @@ class Link:
     anchor: str
 
 
-def heading_anchor(heading: str, separator: str = "-") -> str:
-    """Return the anchor that GitHub gives to a heading. The site uses the same ones."""
-    return re.sub(r"[^\w\- ]", "", heading).strip().lower().replace(" ", separator)
-
-
 def find_links(markdown: str, page_path: str) -> list[Link]:
     """Return the relative links and images of the page at `page_path`, which is relative to the repository."""
     links = []

@@ -4,7 +4,7 @@ import re
 
 import pytest
 
-from docs_site.links import find_links, heading_anchor
+from docs_site.links import find_links
 from support.tests.manual.pages import ALL_PAGES, DOCS, ROOT, blocks_of, name_of, prose_of
 
 LINE_LENGTH = 120
@@ -16,7 +16,7 @@ def anchors_of(page):
     prose = prose_of(page)
     anchors = set(re.findall(r'<a id="([^"]+)">', prose))
     for heading in re.findall(r"^#+ (.+)$", prose, re.MULTILINE):
-        anchors.add(heading_anchor(heading))
+        anchors.add(re.sub(r"[^\w\- ]", "", heading).strip().lower().replace(" ", "-"))
     return anchors
 
 
