@@ -14,9 +14,9 @@ from docs_site.links import rewrite_links
 from holdfast.base.paths import shipped_dir
 from holdfast.commands.docs import manual_dir, pages_by_name
 
-_ROOT = shipped_dir()
+ROOT = shipped_dir()
 _OTHER_PAGES = ("features/**/*.md", "features/**/*.feature", "support/holdfast_*/**/README.md")
-_MORE_NAVIGATION = ("features/README.md", "features/glossary.md", "support/holdfast_examples/README.md")
+MORE_NAVIGATION = ("features/README.md", "features/glossary.md", "support/holdfast_examples/README.md")
 
 
 def collect(folder: Path) -> None:
@@ -25,11 +25,11 @@ def collect(folder: Path) -> None:
 
     def published_path(path: str) -> str | None:
         # A link to a file that does not exist is left broken, so that the build fails.
-        return site_paths.get(path) if (_ROOT / path).exists() else f"{path}.md"
+        return site_paths.get(path) if (ROOT / path).exists() else f"{path}.md"
 
     shutil.rmtree(folder / "pages", ignore_errors=True)
     for path, site_path in site_paths.items():
-        source, copy = _ROOT / path, folder / "pages" / site_path
+        source, copy = ROOT / path, folder / "pages" / site_path
         copy.parent.mkdir(parents=True, exist_ok=True)
         if source.suffix == ".md":
             copy.write_text(rewrite_links(source.read_text("utf-8"), path, published_path), "utf-8")
@@ -40,17 +40,17 @@ def collect(folder: Path) -> None:
 
     navigation = [page.relative_to(manual_dir()).as_posix() for page in pages_by_name().values()]
     settings = Path(__file__).with_name("zensical.toml").read_text("utf-8")
-    (folder / "zensical.toml").write_text(f"{settings}nav = {json.dumps([*navigation, *_MORE_NAVIGATION])}\n", "utf-8")
+    (folder / "zensical.toml").write_text(f"{settings}nav = {json.dumps([*navigation, *MORE_NAVIGATION])}\n", "utf-8")
 
 
 def _site_paths() -> dict[str, str]:
     """Return the path in the site of each published file, by its path in the repository."""
     paths = {}
     for file in manual_dir().rglob("*.*"):
-        paths[file.relative_to(_ROOT).as_posix()] = file.relative_to(manual_dir()).as_posix()
+        paths[file.relative_to(ROOT).as_posix()] = file.relative_to(manual_dir()).as_posix()
     for pattern in _OTHER_PAGES:
-        for file in _ROOT.glob(pattern):
-            path = file.relative_to(_ROOT)
+        for file in ROOT.glob(pattern):
+            path = file.relative_to(ROOT)
             paths[path.as_posix()] = path.with_suffix(".md").as_posix()
     return paths
 
