@@ -45,7 +45,7 @@ def test_a_search_finds_a_page_and_the_site_loads_nothing_from_elsewhere(site_ur
             f"const field = {SEARCH}.querySelector('input'); field.value = 'k3d';"
             "field.dispatchEvent(new Event('input', {bubbles: true}))"
         )
-        page.wait_for(f"!!{SEARCH}.querySelector('a[href*=\"set-up.html\"][href*=\"#use-kind-or-k3d\"]')")
+        page.wait_for(f'!!{SEARCH}.querySelector(\'a[href*="set-up.html"][href*="#use-kind-or-k3d"]\')')
         assert [url for url in page.requests if not url.startswith((site_url, "data:", "blob:"))] == []
 
 
@@ -76,7 +76,7 @@ def test_only_a_broken_link_fails_the_build(target, tmp_path, monkeypatch):
     monkeypatch.setattr(docs, "shipped_dir", lambda: tmp_path)
     built = build(tmp_path / "manual")
     is_broken = "gone" in target
-    assert (built.returncode != 0, "gone" in built.stderr) == (is_broken, is_broken), built.stderr
+    assert (built.returncode != 0, "does not exist" in built.stderr) == (is_broken, is_broken), built.stderr
 
 
 def test_links_follow_the_files_and_code_stays_as_it_is():
