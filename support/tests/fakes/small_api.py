@@ -188,6 +188,9 @@ class _Handler(BaseHTTPRequestHandler):
     def _run_command(self) -> None:
         self._upgrade()
         with contextlib.suppress(OSError):  # the caller has hung up
+            # kubectl discards output that arrives before it has set up its streams. It sends its input after that.
+            if self.headers.get("User-Agent", "").startswith("kubectl/"):
+                self.rfile.read(1)
             self._tell(self.server.api.command)  # type: ignore[attr-defined]
 
     def _forward(self) -> None:

@@ -276,7 +276,7 @@ def test_it_works_with_holdfast(case, pki, tmp_path, monkeypatch):
 @each_case()
 def test_it_works_with_kubectl(case, pki, tmp_path, monkeypatch):
     # kubectl opens WebSockets through no HTTPS proxy, and the server here does not speak its fallback, SPDY.
-    words = ["get", "pod", "pod"] if case.proxy.startswith("https") else ["exec", "pod", "--", "tell"]
+    words = ["get", "pod", "pod"] if case.proxy.startswith("https") else ["exec", "-i", "pod", "--", "tell"]
     with serving(case, pki, tmp_path, monkeypatch) as files, (tmp_path / "errors").open("w+") as errors:
         environment = os.environ | {"KUBECONFIG": os.pathsep.join(map(str, files)), "HOME": str(tmp_path)}
         result = subprocess.run(
