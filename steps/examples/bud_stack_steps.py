@@ -1,6 +1,6 @@
 """Steps for the bud-stack example, which serves AI models: accounts, sessions, deployments, inference and usage.
 
-Uses an internal module of holdfast to count failed requests, as the shared step does.
+Uses holdfast's internal modules to count failed requests, as the shared step does.
 """
 
 from __future__ import annotations

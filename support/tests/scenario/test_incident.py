@@ -76,7 +76,7 @@ def test_a_database_without_customers_is_judged_by_holdfasts_writers(away: float
     assert judged.verdict.kind == verdict
     assert "clients got the error" in "\n".join(judged.causes)
     assert "pods confirm" not in "\n".join(judged.causes), "there is no application that could be late"
-    assert "downtime of programs" in dict(judged.figures)
+    assert "downtime of clients" in dict(judged.figures)
 
 
 def test_recovery_from_a_second_failure_is_timed_from_that_failure() -> None:

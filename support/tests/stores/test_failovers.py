@@ -44,7 +44,7 @@ def test_cache_downtime_ends_when_a_write_is_accepted(monkeypatch: pytest.Monkey
     figures = dict(incident.judge(30).figures)
     publish(incident.traffic, fault_injected=True)
     assert [(outage.least, outage.most) for outage in shown] == [pytest.approx((2.2, 2.2), abs=0.2)]
-    assert figures["downtime of programs"].startswith("2.")
+    assert figures["downtime of clients"].startswith("2.")
     assert int(figures["written without a replica"]) > 0
 
 
