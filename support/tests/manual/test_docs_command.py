@@ -73,5 +73,5 @@ def test_the_installed_manual_is_complete_and_its_links_work(tmp_path_factory, t
     for page in packages.glob("holdfast*/**/*.md"):
         links = find_links(page.read_text(), page.relative_to(packages).as_posix())
         targets.update(link.path for link in links)
-    assert {"holdfast_lab/README.md", "holdfast/findings/rules.py", "holdfast/shipped/features/web"} <= targets
+    assert {"holdfast_lab/README.md", "holdfast/findings/rules.py", "holdfast/shipped/steps/examples"} <= targets
     assert sorted(target for target in targets if not (packages / target).exists()) == []

@@ -1,4 +1,4 @@
-"""Writes Markdown that looks the same on GitHub and in MkDocs."""
+"""Writes Markdown that looks the same on GitHub and on the site."""
 
 from __future__ import annotations
 
@@ -63,7 +63,7 @@ def _row(cells: Sequence[str]) -> str:
 
 
 def _escape_pipes(cell: str) -> str:
-    """Keep a `|` from ending its cell. In a code span MkDocs would show the backslash, so such a span becomes HTML."""
+    """Keep a `|` from ending its cell. In a code span Zensical would show the backslash, so such a span becomes HTML."""
     parts = _CODE.split(cell)
     for index, part in enumerate(parts):
         if index % 2 and "|" in part:
@@ -90,5 +90,5 @@ def link_to_promise(promise_id: str) -> str:
 
 
 def anchor_of(heading: str) -> str:
-    """Return the anchor that GitHub and MkDocs give to a heading."""
+    """Return the anchor that GitHub and the site give to a heading."""
     return re.sub(r"[^\w\- ]", "", heading).strip().lower().replace(" ", "-")

@@ -53,7 +53,7 @@ _EXAMPLES = {
     "limits.<id>": 'limits:\n  PG-102: {"30 seconds": "60 seconds", reason: "Our nodes are slow."}',
     "expected.<id>": 'expected:\n  WB-108: {reason: "The chart has no PodDisruptionBudget yet.", until: 2030-03-31}',
     "lacks": 'lacks:\n  destructive: "Other teams use these nodes."',
-    "allow": 'allow:\n  data_loss: {orders: "Only tests use this database."}',
+    "allow": 'allow:\n  data_loss: {sessions: "Only tests use this cache."}',
     "stop_when.<name>": 'stop_when:\n  checkout: {url: "http://shop:8080/healthz"}',
     "watch": "watch: {max_downtime: 0s, max_latency: 500ms}",
 }
