@@ -63,7 +63,7 @@ def _row(cells: Sequence[str]) -> str:
 
 
 def _escape_pipes(cell: str) -> str:
-    """Keep a `|` from ending its cell. In a code span Zensical would show the backslash, so such a span becomes HTML."""
+    """Keep a `|` from ending its cell. The site would show a backslash in a code span, so such a span becomes HTML."""
     parts = _CODE.split(cell)
     for index, part in enumerate(parts):
         if index % 2 and "|" in part:
