@@ -5,11 +5,19 @@ from __future__ import annotations
 import json
 import shutil
 from collections.abc import Sequence
-from ipaddress import IPv4Address
+from ipaddress import IPv4Address, IPv4Interface, IPv4Network
 
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.programs.commands import run
-from holdfast_lab.embedded.layout import BRIDGE, HOST_ADDRESS, NODE_RANGE, TEST_RANGE, EmbeddedNode
+from holdfast_lab.embedded.layout import (
+    BRIDGE,
+    HOST_ADDRESS,
+    NODE_RANGE,
+    POD_RANGE,
+    SERVICE_RANGE,
+    TEST_RANGE,
+    EmbeddedNode,
+)
 
 # The lowest priority, so that any real route wins. It drops packets that would leave the host while the bridge is gone.
 BLACKHOLE_METRIC = "4294967295"
@@ -18,15 +26,19 @@ _VETH_PREFIX = "hf-"
 
 def require_free_address_range() -> None:
     """Raise Refusal if another network interface uses the cluster's address range."""
-    for link in json.loads(run(["ip", "-json", "address"]).stdout or "[]"):
-        addresses = [entry.get("local", "") for entry in link.get("addr_info", [])]
-        taken = [address for address in addresses if address.startswith(("198.18.", "198.19."))]
+    for link in json.loads(run(["ip", "-4", "-json", "address"]).stdout or "[]"):
+        addresses = [IPv4Interface((entry["local"], entry["prefixlen"])) for entry in link.get("addr_info", [])]
+        taken = [address for address in addresses if _overlaps_cluster(address)]
         if taken and link["ifname"] != BRIDGE:
             raise Refusal(
                 f"Another interface on this host uses the cluster's address range: {link['ifname']} has {taken[0]}.",
                 f"Remove that interface (holdfast needs {TEST_RANGE} for itself), or use another host.",
                 ExitCode.CONFLICT,
             )
+
+
+def _overlaps_cluster(address: IPv4Interface) -> bool:
+    return any(address.network.overlaps(IPv4Network(used)) for used in (NODE_RANGE, POD_RANGE, SERVICE_RANGE))
 
 
 def _has_bridge() -> bool:

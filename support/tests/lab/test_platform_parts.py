@@ -72,11 +72,19 @@ def test_a_full_disk_is_reported_with_needed_and_free_space(monkeypatch: pytest.
 
 
 def test_a_conflicting_network_interface_is_named(monkeypatch: pytest.MonkeyPatch) -> None:
-    answer = '[{"ifname": "lab0", "addr_info": [{"local": "198.18.7.1"}]}]'
+    answer = '[{"ifname": "lab0", "addr_info": [{"local": "198.18.7.1", "prefixlen": 16}]}]'
     monkeypatch.setattr(network, "run", lambda *_, **__: type("Done", (), {"stdout": answer}))
     with pytest.raises(Refusal, match=r"lab0 has 198\.18\.7\.1") as refused:
         network.require_free_address_range()
     assert refused.value.exit_code == ExitCode.CONFLICT
+
+
+def test_an_interface_beside_the_clusters_addresses_is_accepted(monkeypatch: pytest.MonkeyPatch) -> None:
+    answer = '[{"ifname": "lab0", "addr_info": [{"local": "198.18.130.1", "prefixlen": 30}]}]'
+    asked = MagicMock(return_value=MagicMock(stdout=answer))
+    monkeypatch.setattr(network, "run", asked)
+    network.require_free_address_range()
+    asked.assert_called_once()
 
 
 def test_ulimits_never_exceed_the_hosts(monkeypatch: pytest.MonkeyPatch) -> None:
