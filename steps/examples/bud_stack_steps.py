@@ -81,7 +81,7 @@ def other_sessions_work(context: Context) -> None:
 @then("the new log-in does not bring the old session back")
 def old_session_stays_ended(context: Context) -> None:
     """Every pod still rejects the ended session, at the latest 1 second after it has ended."""
-    checks.assert_rejected_soon(context.world, 1.0, NO_SESSION)
+    checks.assert_rejected_soon(context.world, 1.0, context.world.installation.reason(NO_SESSION.text))
 
 
 @then("a log-in with the old password is refused because {reason:Reason}")
