@@ -18,7 +18,7 @@ import yaml
 from prometheus_client.parser import text_string_to_metric_families
 
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.base.explanation import WHY, Advice, Explanation, Suggestion
+from holdfast.base.explanation import CAUSE, Advice, Explanation, Suggestion
 from holdfast.base.paths import shipped_dir
 from holdfast.commands.test import run
 from holdfast.facts import folders
@@ -32,7 +32,7 @@ from holdfast.runner import conclusion
 from support.tests.report.test_one_outcome import result, test  # noqa: F401 (a fixture)
 from support.tests.report.test_summary import chat  # noqa: F401 (a fixture)
 
-PAGE = shipped_dir() / "support/docs/reference/exports.md"
+PAGE = shipped_dir() / "support/docs/ci.md"
 ODD = 'a "b" \\ #1\nü password: forgotten'
 FIX = Advice(
     (Suggestion("Run two.", "kubectl scale --replicas=2"),), "holdfast test", (Suggestion("The log.", "kubectl logs"),)
@@ -115,7 +115,7 @@ def test_an_old_result_is_exported_with_its_cause_and_advice(play, tmp_path) -> 
     play(1, result("failed") | {"statusDetails": {"message": message}})
     document, _ = exported(tmp_path / "latest")
     (issue,) = document["issues"]
-    assert (issue["text"], issue["causes"]) == ("Away.", [f"{WHY}: no disk"])
+    assert (issue["text"], issue["causes"]) == ("Away.", [f"{CAUSE}: no disk"])
     assert issue["change"] == [{"text": "Run two.", "copy": "kubectl scale --replicas=2"}]
 
 
@@ -234,7 +234,9 @@ def test_the_manual_has_every_key_and_gauge_and_no_other(play, tmp_path, monkeyp
     keys.update(("checks.requests", field.name) for field in fields(RequestFigures))
     assert documented_keys(about_json) == keys
 
-    documented_labels = {name: labels for (name,), labels, _meaning in quoted_in_cells(about_metrics)}
+    documented_labels = {}
+    for names, labels, _meaning in quoted_in_cells(about_metrics):
+        documented_labels.update(dict.fromkeys(names, labels))
     assert documented_labels == {f"holdfast_{name}": [*series[0].labels] for name, series in samples.items()}
-    job = yaml.safe_load((shipped_dir() / "support/docs/guides/gitlab-ci.yml").read_text())["holdfast"]
+    job = yaml.safe_load((shipped_dir() / "support/docs/gitlab-ci.yml").read_text())["holdfast"]
     assert job["artifacts"]["reports"]["metrics"] == f"reports/latest/{METRICS}"
