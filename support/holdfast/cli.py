@@ -66,6 +66,7 @@ def _watch(options: argparse.Namespace) -> int:
     limits = ("max_downtime", "max_failed", "max_latency", "settle_timeout")
     request = WatchRequest(
         arguments=options.arguments[1:],
+        url=options.url,
         command_name=options.command_name,
         period=options.period or "",
         limits={name: getattr(options, name) for name in limits if getattr(options, name)},
@@ -259,7 +260,7 @@ def _watch_value(validator: str, text: str) -> str:
 
 def _add_watch_options(watch: argparse.ArgumentParser) -> None:
     duration = partial(_watch_value, "validate_positive_duration")
-    watch.usage = "%(prog)s [options] [--for DURATION] [-- COMMAND ... | --command NAME]"
+    watch.usage = "%(prog)s [options] [--url URL] [--for DURATION] [-- COMMAND ... | --command NAME]"
     watch.epilog = (
         "These flags override the limits under `watch` in the profile. If you limit neither downtime nor failures, "
         "the default is --max-downtime 2s --max-failed 0. Losing a confirmed write always fails the watch. "
@@ -267,6 +268,9 @@ def _add_watch_options(watch: argparse.ArgumentParser) -> None:
     )
     watch.add_argument(
         "arguments", nargs=argparse.REMAINDER, metavar="COMMAND", help="your command, which runs once, without a shell"
+    )
+    watch.add_argument(
+        "--url", default="", help="measure this page from this machine, without a profile, a cluster or Docker"
     )
     watch.add_argument(
         "--command", dest="command_name", default="", metavar="NAME", help="run one of the profile's `commands`"
@@ -481,6 +485,10 @@ def _parse(arguments: Sequence[str], namespace: argparse.Namespace | None = None
         parser.error(f"unrecognized arguments: {' '.join(rest)}")
     if options.command == "watch" and options.arguments and options.arguments[0] != "--":
         parser.error("put -- between the options of `holdfast watch` and your command. The command was NOT run.")
+    if options.command == "watch" and options.url and (getattr(options, "profile", None) or options.command_name):
+        parser.error(
+            "--url takes the place of a profile, so leave out --profile and --command. The command was NOT run."
+        )
     options.behave = rest
     return options
 

@@ -79,9 +79,8 @@ def _print_leftover_data(cluster: Cluster, namespaces: list[str], forget: str) -
     for namespace in namespaces:
         try:
             if forget:
-                forgotten += leftovers.forget(
-                    cluster, namespace, lambda record: forget in (record.prefix, leftovers.ALL)
-                )
+                book = leftovers.ConfigMapBook(cluster, namespace)
+                forgotten += book.forget(lambda record: forget in (record.prefix, leftovers.ALL))
             lines = leftovers.notices(cluster, namespace)
         except ApiError as error:
             lines = [f"could not check for leftover test data in the namespace {namespace}: {error}"]

@@ -4,12 +4,14 @@
 
 from __future__ import annotations
 
+import ipaddress
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence, Set
+from contextlib import AbstractContextManager, nullcontext
 from datetime import UTC, datetime
 from typing import Any
 
-from holdfast.base.errors import Skipped
+from holdfast.base.errors import Skipped, Unknown
 from holdfast.base.limits import Limits
 from holdfast.base.settings import RunSettings
 from holdfast.clusters.base import NodeFaults
@@ -18,9 +20,13 @@ from holdfast.faults.stop import StopMonitor
 from holdfast.kube import Cluster
 from holdfast.kube.clock import precise_timestamp
 from holdfast.kube.execution import ExecResult
+from holdfast.kube.locality import Resolve
+from holdfast.kube.lookups import certificates_in
+from holdfast.observer.leftovers import LeftoverBook
 from holdfast.observer.observer import Observer
 from holdfast.platforms.faults import FaultBuilder, FaultSession
 from holdfast.platforms.instances import InstanceReader
+from holdfast.platforms.local_leftovers import LocalBook
 from holdfast.profiles import Profile
 
 ConfigSnapshot = Mapping[str, Mapping[str, Any]]  # "deployments orders" -> dotted name of a setting -> value
@@ -54,6 +60,7 @@ class Platform(ABC):
     NotFound for an instance that is gone. The defaults are those of a platform that is not Kubernetes.
     """
 
+    noun = "the project"  # what messages call the place where the instances run
     setting_noun = "variable"  # what messages call one of the values that `settings` returns
 
     @property
@@ -70,6 +77,11 @@ class Platform(ABC):
     def runs_on_this_host(self) -> bool:
         """Whether the system is known to share its CPUs with this process."""
         return False
+
+    @property
+    def travel_s(self) -> float:
+        """The seconds to add to a timeout for the way to the platform and back."""
+        return 0.0
 
     # Kubernetes itself
 
@@ -131,6 +143,22 @@ class Platform(ABC):
     def settings(self, namespace: str, source: str) -> Mapping[str, str]:
         """Return the settings of one source: the data of a ConfigMap, or the variables of a Compose service."""
 
+    def certificates(self, namespace: str, place: str) -> list[str]:
+        """Return the PEM certificates that the profile refers to as `place`. Raise Unknown if there are none."""
+        if certificates := certificates_in(self.secret(namespace, place)):
+            return certificates
+        raise Unknown(f"{place} holds no PEM certificate: correct the key `authority` in the profile")
+
+    def is_internal(self, host: str, namespaces: Sequence[str], resolve: Resolve) -> bool:
+        """Return whether the observer reaches a host without leaving the platform, so that credentials need no TLS.
+
+        `resolve` looks a name up as the observer does.
+        """
+        try:
+            return ipaddress.ip_address(host).is_loopback
+        except ValueError:
+            return host == "localhost"
+
     def host_of(self, namespace: str, service: str) -> str:
         """Return the DNS name by which the observer reaches a service."""
         return service
@@ -153,6 +181,11 @@ class Platform(ABC):
     @abstractmethod
     def faults(self) -> FaultBuilder:
         """The builder of this platform's faults. Raises Skipped if it has none."""
+
+    @property
+    def why_no_faults(self) -> str:
+        """The skip reason for a scenario that injects a fault. Empty if the platform offers any."""
+        return ""
 
     @abstractmethod
     def open_faults(self, profile: Profile, settings: RunSettings, limits: Limits, stop: StopMonitor) -> FaultSession:
@@ -184,9 +217,14 @@ class Platform(ABC):
         `scenarios` has the tags of each selected scenario. Raises Refusal if the run cannot start.
         """
 
-    def leftover_notices(self, profile: Profile, run: str) -> list[str]:
-        """Return messages about test data that earlier runs have left behind."""
-        return []
+    def leftovers(self, profile: Profile) -> LeftoverBook:
+        """Return the records of the test data that runs have written to this system, and not yet removed."""
+        return LocalBook(profile)
+
+    def live_runs(self, profile: Profile) -> set[str]:
+        """Return the ids of the active runs that may write to this system."""
+        book = self.leftovers(profile)
+        return book.live_runs(book.recorded_runs())
 
     def properties(self) -> dict[str, str]:
         """Return the properties for the report's environment page. `context` names what is tested."""
@@ -199,9 +237,17 @@ class Platform(ABC):
     def begin_run(self, profiles: Mapping[str, Profile], scenarios: Sequence[Set[str]], run: str) -> None:  # noqa: B027
         """Do what must precede the first scenario, once all profiles are prepared."""
 
+    def announcing_watch(self, run: str) -> AbstractContextManager[None]:
+        """Show to `holdfast status` and `holdfast halt`, during the block, that this process runs a watch."""
+        return nullcontext()
+
     def stored_secrets(self, profile: Profile) -> Iterable[str]:
         """Read the credentials that the platform holds now, to mask them in the output of a team's command."""
-        return ()
+        return self.secrets_by_place(profile).values()
+
+    def secrets_by_place(self, profile: Profile) -> Mapping[tuple[str, str], str]:
+        """Read the credentials that a team's command may rotate, by namespace and by their place in a profile."""
+        return {}
 
     def command_environment(self, environment: Mapping[str, str]) -> Mapping[str, str]:
         """Return the environment for a team's command, with what aims its tools at this platform."""

@@ -5,6 +5,7 @@ The docstring below each key appears in the reference, and in the error message 
 
 from __future__ import annotations
 
+import re
 from collections.abc import Mapping, Sequence
 from difflib import get_close_matches
 from typing import TYPE_CHECKING, Annotated, Any
@@ -315,6 +316,20 @@ class Profile(_Stores):
         for key in KINDS:
             stores.update(getattr(self, key))
         return stores
+
+    @property
+    def stores_under_test(self) -> list[str]:
+        """The stores that the profile is about. One that only stands behind a website is measured through that."""
+        promised = set(self.promises)
+        return [
+            name for name, store in self.stores.items() if not self.web or {self.kind_of(name), store.noun} & promised
+        ]
+
+    @property
+    def credential_variables(self) -> list[str]:
+        """The names in the `env:<VARIABLE>` of the stores' passwords and keys."""
+        entries = " ".join(store.model_dump_json() for store in self.stores.values())
+        return re.findall(r'"(?:secret|password|key)":"env:(\w+)"', entries)
 
     @property
     def nouns(self) -> list[str]:

@@ -12,6 +12,7 @@ KUBERNETES, COMPOSE, REMOTE = "kubernetes", "compose", "remote"
 # The platform of the profile that is being validated. Plugins' sections are validated without pydantic's context.
 VALIDATED_PLATFORM = ContextVar("validated_platform", default=KUBERNETES)
 
+_VARIABLE = re.compile(r"env:[A-Za-z_]\w*")
 _COMPOSE_NAME = re.compile(r"[\w.-]{1,253}", re.ASCII)
 _NAME = re.compile(r"[a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?")  # RFC 1123, as the API server demands it
 _KEY = re.compile(r"[-\w.]{1,253}", re.ASCII)
@@ -69,8 +70,12 @@ def _require_non_empty(text: str) -> str:
     return text
 
 
-def _validate_secret_key(text: str) -> str:
+def validate_secret_key(text: str) -> str:
     """Require `<secret>/<key>` or an empty string."""
+    if VALIDATED_PLATFORM.get() == REMOTE:
+        if text and not _VARIABLE.fullmatch(text):
+            raise ValueError("without `cluster` or `compose`, write env:<VARIABLE>, a variable on this machine")
+        return text
     secret, _, key = text.partition("/")
     names = _COMPOSE_NAME if VALIDATED_PLATFORM.get() == COMPOSE else _NAME
     if text and not (names.fullmatch(secret) and _KEY.fullmatch(key)):
@@ -80,7 +85,7 @@ def _validate_secret_key(text: str) -> str:
 
 def _validate_credential(text: str) -> str:
     """Require `env:<VARIABLE>`, `<secret>/<key>` or an empty string."""
-    return text if re.fullmatch(r"env:[A-Za-z_]\w*", text) else _validate_secret_key(text)
+    return text if _VARIABLE.fullmatch(text) else validate_secret_key(text)
 
 
 def _validate_quantity(text: str) -> str:
@@ -93,7 +98,7 @@ NamespaceName = Annotated[str, AfterValidator(_validate_namespace)]
 NamespaceOrEmpty = Annotated[str, AfterValidator(lambda text: text and _validate_namespace(text))]
 NameOrEmpty = Annotated[str, AfterValidator(validate_name)]
 Name = Annotated[NameOrEmpty, AfterValidator(_require_non_empty)]
-SecretKeyOrEmpty = Annotated[str, AfterValidator(_validate_secret_key)]
+SecretKeyOrEmpty = Annotated[str, AfterValidator(validate_secret_key)]
 SecretKey = Annotated[SecretKeyOrEmpty, AfterValidator(_require_non_empty)]
 Credential = Annotated[str, AfterValidator(_validate_credential)]  # also env:<VARIABLE> of a container, or nothing
 Quantity = Annotated[str, AfterValidator(_validate_quantity)]

@@ -102,7 +102,7 @@ def create_stop_watch(
     """Create the monitor for a profile's `stop_when` conditions. A condition of any profile stops the whole run."""
     if not any(candidate.stop_when for candidate in profiles):
         return StopMonitor()
-    conditions = StopConditions(profile, platform.cluster, observer) if profile.stop_when else None
+    conditions = StopConditions(profile, platform, observer) if profile.stop_when else None
     return StopMonitor(StopMarker(results_dir()), conditions, _on_stop)
 
 

@@ -22,6 +22,8 @@ def mask_variables(profile: Profile) -> None:
     variables = {name: os.environ.get(name, "") for name in secret_variables([profile])}
     protect_user_names(variables)
     REDACTOR.register(*variables.values())
+    for site in profile.web.values():
+        REDACTOR.register(*site.secrets)
 
 
 def installation_for(world: World) -> Installation:

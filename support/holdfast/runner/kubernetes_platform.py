@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import base64
 import contextlib
-from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence, Set
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence, Set
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
 from datetime import datetime
@@ -26,10 +26,14 @@ from holdfast.facts.stored_secrets import mask_stored_credentials, read_secrets
 from holdfast.faults.stop import StopMonitor
 from holdfast.kube import ApiError, Cluster, Forbidden, NotFound
 from holdfast.kube.execution import ExecResult
+from holdfast.kube.locality import Resolve, is_in_cluster
+from holdfast.kube.lookups import stored_certificates
 from holdfast.kube.workloads import list_owned_pods
-from holdfast.observer import leftovers, presence
+from holdfast.observer import presence
+from holdfast.observer.leftovers import ConfigMapBook
 from holdfast.observer.observer import Observer
 from holdfast.platforms.base import ConfigSnapshot, Platform
+from holdfast.platforms.kubernetes.commands import aimed_at
 from holdfast.platforms.kubernetes.configuration import snapshot_namespace, snapshot_related_objects
 from holdfast.platforms.kubernetes.faults import KubernetesFaults
 from holdfast.platforms.kubernetes.workloads import WorkloadReader
@@ -50,6 +54,7 @@ _CONCURRENT_REQUESTS = 8  # to the API server
 class KubernetesPlatform(Platform):
     """One cluster. `chosen` is given for a run: it has the profiles, and says how the cluster was chosen."""
 
+    noun = "the cluster"
     setting_noun = "ConfigMap key"
 
     def __init__(self, cluster: Cluster, provider: ClusterProvider, chosen: ClusterChoice | None = None) -> None:
@@ -68,6 +73,10 @@ class KubernetesPlatform(Platform):
     @property
     def runs_on_this_host(self) -> bool:
         return hooks_for(self.provider).nodes_run_on_this_host()
+
+    @property
+    def travel_s(self) -> float:
+        return self._cluster.travel_s
 
     @property
     def cluster(self) -> Cluster:
@@ -126,6 +135,17 @@ class KubernetesPlatform(Platform):
         data: Mapping[str, str] = self._cluster.get("configmaps", source, namespace).get("data", {})
         return data
 
+    def certificates(self, namespace: str, place: str) -> list[str]:
+        if certificates := stored_certificates(self._cluster, place, namespace):
+            return certificates
+        raise Unknown(
+            f"no Secret or ConfigMap in {namespace} has a PEM certificate at {place}: "
+            "correct the key `authority` in the profile"
+        )
+
+    def is_internal(self, host: str, namespaces: Sequence[str], resolve: Resolve) -> bool:
+        return is_in_cluster(self._cluster, host, namespaces, resolve)
+
     def host_of(self, namespace: str, service: str) -> str:
         return f"{service}.{namespace}"
 
@@ -181,11 +201,12 @@ class KubernetesPlatform(Platform):
                 mask_stored_credentials(cluster, namespace)
         return complete
 
-    def leftover_notices(self, profile: Profile, run: str) -> list[str]:
-        try:
-            return leftovers.notices(self._cluster, profile.cluster.namespace, run)
-        except ApiError as error:
-            return [f"Could not check whether earlier runs have left test data: {error}"]
+    def leftovers(self, profile: Profile) -> ConfigMapBook:
+        return ConfigMapBook(self._cluster.unrecorded(), profile.cluster.namespace)
+
+    def live_runs(self, profile: Profile) -> set[str]:
+        del profile  # a store may be shared between namespaces
+        return {entry.run for entry in presence.entries(self._cluster) if entry.alive}
 
     def properties(self) -> dict[str, str]:
         cluster = self._cluster
@@ -213,8 +234,19 @@ class KubernetesPlatform(Platform):
         namespaces = chain.from_iterable(profile.written_namespaces for profile in profiles.values())
         presence.begin(self._cluster, run, set(namespaces), is_watch=is_watch_run())
 
-    def stored_secrets(self, profile: Profile) -> Iterable[str]:
-        return read_secrets(self._cluster, profile.namespaces).values()
+    @contextlib.contextmanager
+    def announcing_watch(self, run: str) -> Iterator[None]:
+        presence.begin(self._cluster, run, (), is_watch=True)
+        try:
+            yield
+        finally:
+            presence.end()
+
+    def secrets_by_place(self, profile: Profile) -> Mapping[tuple[str, str], str]:
+        return read_secrets(self._cluster, profile.namespaces)
+
+    def command_environment(self, environment: Mapping[str, str]) -> Mapping[str, str]:
+        return aimed_at(self._chosen, environment) if self._chosen else environment
 
     def configuration(self, namespace: str, owns: Callable[[str], bool]) -> ConfigSnapshot:
         return snapshot_namespace(self._cluster, namespace, owns)

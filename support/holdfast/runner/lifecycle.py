@@ -27,6 +27,7 @@ from holdfast.facts.caveats import attach_caveat
 from holdfast.facts.folders import results_dir
 from holdfast.faults.stop import StopMonitor
 from holdfast.findings.commands import holdfast_test
+from holdfast.kube import ApiError
 from holdfast.observer.observer import Observer
 from holdfast.platforms.base import Platform
 from holdfast.profiles import Profile
@@ -124,7 +125,7 @@ def start_run(features: Sequence[Any], config: Any) -> Mapping[str, Suite]:
         profile = platform.prepare(profiles[name], scenario_tags)
         stop_monitor = create_stop_watch(platform, profile, [profiles[other] for other in tags], observer)
         faults = _lazy_fault_session(platform, profile, limits, settings, stop_monitor)
-        notices = platform.leftover_notices(profile, settings.run)
+        notices = _leftover_notices(platform, profile, settings.run)
         suites[name] = Suite(
             settings, profile, platform, limits, observer, faults, stop=stop_monitor, leftover_notices=notices
         )
@@ -140,6 +141,14 @@ def start_run(features: Sequence[Any], config: Any) -> Mapping[str, Suite]:
         sys.stdout.write("".join(f"Note: {line}\n" for line in notices))
         write_environment(results_dir(), {LEFTOVER_DATA_PROPERTY: " ".join(notices)})
     return suites
+
+
+def _leftover_notices(platform: Platform, profile: Profile, run: str) -> list[str]:
+    """Return messages about test data that earlier runs have left behind in the profile's system."""
+    try:
+        return platform.leftovers(profile).notices(run)
+    except (ApiError, OSError) as error:
+        return [f"Could not check whether earlier runs have left test data: {error}"]
 
 
 def suite_of(suites: Mapping[str, Suite], subject: FeatureTarget) -> Suite:

@@ -182,7 +182,8 @@ def require_end_seen(world: World) -> None:
     """Raise Unknown if the command's change may have happened in another cluster, or after the measurement."""
     result = world.things.get(ChangeResult)
     if not result.cluster_changed:
-        headline = "No change was seen in the cluster, so the release may have gone elsewhere or not begun yet."
+        place = world.suite.platform.noun
+        headline = f"No change was seen in {place}, so the release may have gone elsewhere or not begun yet."
         remedy = (
             "If the command is not meant to change a pod, or takes effect later, say how long to measure: "
             "`holdfast watch --for 30s -- COMMAND`."

@@ -99,7 +99,7 @@ def scenario(tmp_path: Path, cloud: Cloud) -> Any:
 
     def make(text: str = SITE + AGENT) -> World:
         world = world_of(tmp_path, cloud, text)
-        world.suite.platform = fake(node_faults=None)
+        world.suite.platform.provider = fake(node_faults=None)
         return world
 
     return make
@@ -253,7 +253,7 @@ def test_node_loss_uses_the_platform_or_else_isolates_the_pods(scenario: Any, cl
     world = scenario()
     fault: Any = lost_nodes.node_loss_fault(world, "two", 60, "power-off")
     assert (fault.pods, cut_from(rules_of(fault, cloud))) == (["front-0", "notes-0"], {*EVERYBODY})
-    world.suite.platform = fake(node_faults=object())
+    world.suite.platform.provider = fake(node_faults=object())
     assert isinstance(lost_nodes.node_loss_fault(world, "two", 60, "power-off"), NodeFault)
     with pytest.raises(Skipped, match="it is shared"):
         lost_nodes.node_loss_fault(

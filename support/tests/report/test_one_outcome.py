@@ -26,6 +26,7 @@ from holdfast.report.environment import LEFTOVER_DATA_PROPERTY, write_environmen
 from holdfast.report.outages import FaultOutage
 from holdfast.report.summary import summary
 from holdfast.runner import conclusion, lifecycle
+from support.tests.fakes.platforms import on_cluster
 from support.tests.report.test_first_page import KEPT, LOST, WAITED, result_with, run_with, verdict
 from support.tests.report.test_summary import Chat, chat  # noqa: F401 (a fixture)
 
@@ -147,14 +148,14 @@ def test_the_chat_has_the_verdict_also_without_a_report(test: Test, monkeypatch:
 
 
 def test_the_chat_is_notified_once_when_faults_begin(test: Test, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(lifecycle, "open_fault_session", MagicMock())
+    monkeypatch.setattr("holdfast.runner.kubernetes_platform.open_fault_session", MagicMock())
     cluster, profile = MagicMock(context="staging"), MagicMock()
     profile.fault_namespaces = ["shop"]
 
     def break_things() -> None:
         for _ in range(2):  # workers
             lifecycle._lazy_fault_session(
-                cluster, profile, MagicMock(), settings_from({"HOLDFAST_RUN": "r1"}), MagicMock()
+                on_cluster(cluster), profile, MagicMock(), settings_from({"HOLDFAST_RUN": "r1"}), MagicMock()
             )()
         eventually(lambda _: bool(Chat.told), is_(True), 30, "the chat was not told")
 

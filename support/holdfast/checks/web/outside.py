@@ -64,7 +64,7 @@ def start_with_outside_traffic(system: Installation, begin: Callable[[float], Tr
         _attach_caveat(system)
         return traffic
     agent = HostAgent()
-    network = HostNetwork(system.cluster.version)
+    network = HostNetwork(system.platform.now if system.platform.why_not_kubernetes else system.cluster.version)
     system.clean_up("end the observer on this machine", agent.close)
     system.clean_up("stop watching the network of this machine", network.close)
     shares_rate_limit = 2 * rate > system.profile.most_per_second
@@ -158,6 +158,8 @@ def _should_request_from_outside(system: Installation) -> bool:
     """
     if not system.profile.site.from_outside:
         return False
+    if system.platform.why_not_kubernetes:
+        return True
     local_api_host = os.environ.get("KUBERNETES_SERVICE_HOST")
     return not (
         local_api_host and urlsplit(system.cluster.server).hostname in (local_api_host, "kubernetes.default.svc")
@@ -167,6 +169,8 @@ def _should_request_from_outside(system: Installation) -> bool:
 def _page_probe(system: Installation, agent: HostAgent, rate: float) -> HttpProbe:
     """Return the probe that requests the page from this machine. Raise Unknown if a first request fails."""
     base, site = system.profile.site.seen_from_outside()
+    if site.login:
+        raise Unknown("`from_outside` does not verify TLS, so it cannot send the password in the website's `url`")
     client = _HostClient(agent, base, site.host)
     page = open_page(client, site)
     if problem := page_problem(page, site):

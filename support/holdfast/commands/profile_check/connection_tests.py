@@ -32,6 +32,7 @@ from holdfast.observer.clients.sql import SqlError
 from holdfast.observer.in_cluster import ClusterObserver
 from holdfast.observer.install import NAMESPACE, NotInstalled
 from holdfast.observer.observer import Observer, ObserverError, RespError
+from holdfast.platforms.base import Platform
 from holdfast.profiles import Profile, sentences
 from holdfast.profiles.actions import placeholders
 from holdfast.profiles.live import complete_from_cluster
@@ -100,11 +101,12 @@ def add_connection_results(
 
     If there is no observer, `observer` is the reason.
     """
-    return _with_stop_conditions(_with_stores_and_websites(checked, cluster, platform, observer), cluster, observer)
+    checked = _with_stores_and_websites(checked, cluster, platform, observer)
+    return _with_stop_conditions(checked, KubernetesPlatform(cluster, platform), observer)
 
 
 def _with_stop_conditions(
-    checked: ProfileCheckResult, cluster: Cluster, observer: Observer | str
+    checked: ProfileCheckResult, platform: Platform, observer: Observer | str
 ) -> ProfileCheckResult:
     """Evaluate each `stop_when` condition once, and return `checked` with the results."""
     if checked.profile is None or not checked.profile.stop_when:
@@ -116,7 +118,7 @@ def _with_stop_conditions(
         )
     problems: list[str] = []
     lines: list[str] = []
-    for reading in StopConditions(checked.profile, cluster, lambda: observer).check_all_once():
+    for reading in StopConditions(checked.profile, platform, lambda: observer).check_all_once():
         if reading.stops_run:
             problems.append(redact(f"stop_when: {reading}, so a run would inject no faults\n    {reading.detail}"))
         else:

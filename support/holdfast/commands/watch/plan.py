@@ -66,16 +66,9 @@ def _traffic_of(profile: Profile) -> Iterator[tuple[str, TrafficKind, bool]]:
         yield name, PAGES, False
         if site.default_journey:
             yield name, JOURNEY, site.has_write
-    for name in _stores_under_test(profile):
+    for name in profile.stores_under_test:
         if not _why_no_writes(profile, name):
             yield name, WRITES, True
-
-
-def _stores_under_test(profile: Profile) -> Iterator[str]:
-    """Yield the stores that the profile is about. One that only stands behind a website is measured through that."""
-    for name, store in profile.stores.items():
-        if not profile.web or {profile.kind_of(name), store.noun} & set(profile.promises):
-            yield name
 
 
 def _why_no_writes(profile: Profile, name: str) -> str:
@@ -88,7 +81,7 @@ def _why_no_writes(profile: Profile, name: str) -> str:
 
 def describe_omissions(profile: Profile) -> Iterator[str]:
     """Yield a sentence for each store in the profile that a watch does not measure."""
-    for name in _stores_under_test(profile):
+    for name in profile.stores_under_test:
         if reason := _why_no_writes(profile, name):
             yield f'The store "{name}" is not measured: {reason}.'
 

@@ -25,7 +25,6 @@ from holdfast.findings import rules
 from holdfast.findings.finding import Finding, Rule, Stops, as_findings
 from holdfast.findings.guesses import is_guess
 from holdfast.kube import ApiError
-from holdfast.observer import presence
 from holdfast.observer.clients.sql import SqlError
 from holdfast.observer.plan import MAX_PROBE_RUN_S, ProbePlan, ProbeSpec
 from holdfast.observer.writer_limits import limit_writers
@@ -177,8 +176,8 @@ class BaseStore(StoreWorkload, ABC):
             require_free_space(self)
 
     def other_live_runs(self) -> set[str]:
-        """Return the ids of the other runs of holdfast that are active in the cluster, and may write to this store."""
-        return {entry.run for entry in presence.entries(self.system.cluster) if entry.alive} - {self.system.run}
+        """Return the ids of the other runs of holdfast that are active, and may write to this store."""
+        return self.system.left_data.other_live_runs()
 
     # Findings.
 

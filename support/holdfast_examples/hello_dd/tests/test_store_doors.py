@@ -38,6 +38,7 @@ from holdfast_examples.hello_dd.binding.store import PRICE, STOCK, Product, stor
 from holdfast_examples.hello_dd.binding.victims import OWN
 from holdfast_examples.hello_dd.tests.real_store import HOME, PASSWORDS, Store
 from support.tests.controls.control import fake
+from support.tests.fakes.platforms import on_cluster
 from support.tests.marks import marks_tests
 
 PUBLISHED = published("hello-dd")
@@ -78,7 +79,17 @@ def begin(documented: Store) -> Iterator[Begin]:
 
     def scenario(**own: Any) -> World:
         profile = PUBLISHED.model_copy(update={"own": PUBLISHED.own | own})
-        world = World(fake(profile=profile, cluster=None, run="r1", observer=None, check_lease=lambda: None), "hd")
+        world = World(
+            fake(
+                profile=profile,
+                cluster=None,
+                platform=on_cluster(None),
+                run="r1",
+                observer=None,
+                check_lease=lambda: None,
+            ),
+            "hd",
+        )
         system: Any = HelloDD(world)
         system.service, system.website = clients.__getitem__, DirectClient(programs["gateway"].url)
         world.installation = system

@@ -142,7 +142,11 @@ class OutsideStore(Store, ReadsPlaces, RemovesTestData):
 
     def _unreachable_error(self, error: NoAnswer) -> AccessDenied:
         """Build the error for an address that has never responded, with advice on DNS or the firewall."""
-        if addresses := self.addresses():
+        addresses = self.addresses()
+        if self.system.platform.why_not_kubernetes:
+            observation = f"{self.address} does not respond: {error}"
+            remedy = "Check `external.host` and `external.port`. If it has no TLS, set `tls: false` to do without it."
+        elif addresses:
             observation = f"{self.address} ({', '.join(addresses)}) does not respond: {error}"
             remedy = (
                 "If it is up, check `external.port`, and let its firewall or security group admit the pods of the "
