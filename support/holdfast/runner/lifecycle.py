@@ -376,8 +376,8 @@ def _diagnose_platform(world: World) -> None:
     if ticks_at_start := world.things.find(CpuTicks):
         meanwhile = [*ticks_at_start.shortage_since(), *meanwhile]
     add_diagnosed_causes(causes, meanwhile)
-    attach_text(
-        "Diagnosis of the platform",
-        "\n".join(map(str, [*causes, *meanwhile]))
-        or "No cause was found in workloads, Services, autoscalers, failover or NetworkPolicies.",
-    )
+    searched = "workloads, Services, autoscalers, failover or NetworkPolicies"
+    if world.suite.platform.why_not_kubernetes:
+        searched = "what holdfast can see of the system"
+    lines = "\n".join(map(str, [*causes, *meanwhile]))
+    attach_text("Diagnosis of the platform", lines or f"No cause was found in {searched}.")

@@ -21,7 +21,6 @@ from holdfast.kube import Json
 from holdfast.scenario.injection import disturbances, lost_nodes
 from holdfast.scenario.injection.hits import Hit, Whom, website
 from holdfast.scenario.injection.injector import injector
-from holdfast.scenario.platform import workloads
 from holdfast.scenario.platform.workloads import Workload
 from holdfast.scenario.suite import Lazy
 from holdfast.scenario.traffic import MINORITY
@@ -230,7 +229,7 @@ def test_without_opt_in_the_fault_is_skipped_and_nothing_changes(scenario: Any, 
 def test_the_agent_freezes_only_what_no_shell_can(
     scenario: Any, monkeypatch: pytest.MonkeyPatch, more: str, hindrance: str, kind: type
 ) -> None:
-    monkeypatch.setattr(workloads, "why_cannot_freeze", lambda *_: hindrance)
+    monkeypatch.setattr("holdfast.platforms.kubernetes.faults.why_cannot_freeze", lambda *_: hindrance)
     server = scenario(SITE + more).the(Workload, "server")
     assert type(server.freeze_fault(server.ready_pods(), 9)) is kind
 

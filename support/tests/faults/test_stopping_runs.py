@@ -12,7 +12,7 @@ from holdfast.base.errors import ExitCode, Refusal
 from holdfast.commands.run_status import describe_runs
 from holdfast.faults.halt import stop_all_runs
 from holdfast.observer import heartbeat, presence
-from holdfast.observer.observer import Observer
+from holdfast.observer.in_cluster import ClusterObserver
 from holdfast.runner.cluster_setup import create_stop_watch
 from holdfast.scenario.suite import Lazy, Suite
 from support.tests.fakes.faults_fakes import FakeCluster
@@ -68,7 +68,7 @@ def test_a_stop_condition_stops_the_traffic(cluster, monkeypatch):
 
 def test_status_shows_a_run_its_traffic_and_the_command_that_outlives_it(cluster, monkeypatch):
     rates = {"abc-1": 50.0, "abc-2": 10.0}
-    monkeypatch.setattr(Observer, "traffic", lambda _: dict(rates))
+    monkeypatch.setattr(ClusterObserver, "traffic", lambda _: dict(rates))
     presence.name_command('the command "helm"')
     assert describe_runs(cluster.as_cluster()) == [
         "watch abc in shop: active, sending 60 requests a second; `holdfast halt` stops it",

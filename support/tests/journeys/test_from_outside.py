@@ -26,6 +26,7 @@ from holdfast.observer.plan import HttpProbe, ProbePlan
 from holdfast.observer.run import ObserverError, ProbeRun
 from holdfast.profiles.website import Web
 from holdfast.scenario.traffic import OUTSIDE
+from support.tests.fakes.platforms import on_cluster
 from support.tests.journeys.lab import API, WITHIN_S
 from support.tests.journeys.shop import ShopResponse, redirect_to, running_shop
 
@@ -329,6 +330,7 @@ def test_from_outside_is_suggested_if_the_observer_bypasses_a_balancer(keys, obj
 
     site = Web.model_validate({"url": "http://shop.test", **keys})
     system = SimpleNamespace(namespace="x", ingress_by_node={"one": "10.0.0.1"}, cluster=SimpleNamespace(list=listed))
+    system.platform = on_cluster(system.cluster)
     system.profile = SimpleNamespace(site=site, web={"shop": site})
     system.website = SimpleNamespace(base=f"http://{site.address}")
     system.observer = SimpleNamespace(ask_dns=lambda _: [IP])

@@ -166,7 +166,7 @@ def test_a_failure_to_save_a_leftover_entry_is_reported(lab, monkeypatch):
     monkeypatch.setattr(left_data, "attach_caveat", caveats.append)
     monkeypatch.setattr(lab.cluster.config_maps, "patch", refuse)
     scenario.does("Ann", "orders 1 ring")
-    assert f"could not record in the cluster that it has test data with the prefix {left(lab)[1][:10]}" in caveats[0]
+    assert f"could not record that it has test data with the prefix {left(lab)[1][:10]}" in caveats[0]
 
 
 @pytest.mark.parametrize("killed", [False, True])

@@ -110,7 +110,7 @@ def test_any_series_over_the_limit_or_a_missing_value_stops_the_run(
         (
             "private",
             {"token": "watch/gone"},
-            "could not be read: the Secret key watch/gone in shop is missing or empty",
+            "could not be read: the credential watch/gone was not found",
         ),
     ],
 )
