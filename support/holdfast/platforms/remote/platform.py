@@ -139,7 +139,7 @@ class _NoFaultRunner(FaultRunner):
     def check(self, namespace: str) -> None:
         """Allow the scenario to go on to a command: that the profile has it is the opt-in."""
 
-    def check_other_namespaces(self, *arguments: Any) -> NoReturn:
+    def check_reach(self, *arguments: Any) -> NoReturn:
         raise Skipped(_NO_FAULTS)
 
     def inject(self, *arguments: Any, **options: Any) -> NoReturn:
