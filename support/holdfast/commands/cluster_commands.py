@@ -104,7 +104,15 @@ def _print_leftover_data(books: Mapping[str, LeftoverBook], forget: str) -> None
 def doctor(_: argparse.Namespace) -> int:
     """Print the prerequisites of each cluster provider. Only the selected provider affects the exit code."""
     from holdfast.clusters import choice
+    from holdfast.profiles import load_profile, profile_names
+    from holdfast.profiles.values import KUBERNETES
 
+    if any(load_profile(name).platform != KUBERNETES for name in profile_names()):
+        from holdfast.runner import platform_choice
+
+        platform_choice.choose_and_export(print).require_response()
+        print("It responds, and needs nothing else on this machine. `holdfast profile check` tests the rest.")
+        return ExitCode.OK
     code, chosen = ExitCode.OK, choice.choose_and_export(print).platform
     others = [lab.installed().provider(name) for name in lab.installed().kubeconfigs() if name != chosen.name]
     for platform in (chosen, *others):

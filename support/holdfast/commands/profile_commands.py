@@ -22,6 +22,7 @@ from holdfast.profiles.values import KUBERNETES
 
 if TYPE_CHECKING:
     from holdfast.observer.observer import Observer
+    from holdfast.runner.platform_choice import PlatformChoice
 
 Echo = Callable[[str], object]
 
@@ -83,7 +84,10 @@ def check(echo: Echo, *, offline: bool, read_only: bool = False, full: bool = Fa
         echo("It was not compared with a cluster (--offline).")
         return ExitCode.OK
     from holdfast.clusters import choice
+    from holdfast.runner import platform_choice
 
+    if any(load_profile(name).platform != KUBERNETES for name in profile_names()):
+        return _check_without_cluster(platform_choice.choose_and_export(echo), echo, read_only=read_only, full=full)
     try:
         target = choice.choose_and_export(echo)
         cluster = target.connect()
@@ -117,6 +121,19 @@ def check(echo: Echo, *, offline: bool, read_only: bool = False, full: bool = Fa
         dry = dry_runs_for(checked, cluster, target.platform)
         checked = skip_if_agents_denied(checked, dry, observer if isinstance(observer, str) else "")
         checked = add_dry_run_warnings(add_fault_list(checked, target.platform, observer, full=full, dry=dry), dry)
+        echo("\n".join(checked.lines()))
+        code = code or checked.exit_code
+    return code
+
+
+def _check_without_cluster(chosen: PlatformChoice, echo: Echo, *, read_only: bool, full: bool) -> int:
+    """Print what a run would do on Docker Compose, or with URLs and addresses. Return the exit code."""
+    platform = chosen.connect()
+    from holdfast.commands.profile_check.without_cluster import check_without_cluster
+
+    code = int(ExitCode.OK)
+    for name, profile in chosen.profiles.items():
+        checked = check_without_cluster(platform, name, profile, read_only=read_only, full=full)
         echo("\n".join(checked.lines()))
         code = code or checked.exit_code
     return code

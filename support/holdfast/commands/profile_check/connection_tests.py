@@ -101,8 +101,18 @@ def add_connection_results(
 
     If there is no observer, `observer` is the reason.
     """
-    checked = _with_stores_and_websites(checked, cluster, platform, observer)
-    return _with_stop_conditions(checked, KubernetesPlatform(cluster, platform), observer)
+    return with_connection_results(checked, KubernetesPlatform(cluster, platform), observer)
+
+
+def with_connection_results(
+    checked: ProfileCheckResult, platform: Platform, observer: Observer | str
+) -> ProfileCheckResult:
+    """Run the connection tests on any platform, and return `checked` with the results."""
+    return _with_stop_conditions(_with_stores_and_websites(checked, platform, observer), platform, observer)
+
+
+def _origin(platform: Platform) -> str:
+    return platform.noun if platform.why_not_kubernetes else f"the namespace {NAMESPACE}"
 
 
 def _with_stop_conditions(
@@ -124,14 +134,14 @@ def _with_stop_conditions(
         else:
             lines.append(f"  {reading}")
     if lines:
-        lines.insert(0, f"Stop conditions that are not triggered, as read from the namespace {NAMESPACE}:")
+        lines.insert(0, f"Stop conditions that are not triggered, as read from {_origin(platform)}:")
     return replace(
         checked, differences=[*checked.differences, *problems], connection_lines=[*checked.connection_lines, *lines]
     )
 
 
 def _with_stores_and_websites(
-    checked: ProfileCheckResult, cluster: Cluster, platform: ClusterProvider, observer: Observer | str
+    checked: ProfileCheckResult, platform: Platform, observer: Observer | str
 ) -> ProfileCheckResult:
     """Test the connections to all stores and websites concurrently, and return `checked` with the results."""
     profile = checked.profile
@@ -150,7 +160,7 @@ def _with_stores_and_websites(
     suite = Suite(
         settings_from(),
         profile,
-        KubernetesPlatform(cluster, platform),
+        platform,
         Limits(),
         Lazy(lambda: observer),
         Lazy(reject_faults),
@@ -171,7 +181,7 @@ def _with_stores_and_websites(
         lines.append(f"  {len(results) - len(finished)} more were not tested, because the check ran out of time")
     lines += [f"  {name}: not tested until you correct its `writes_to`" for name in checked.unreachable]
     if lines:
-        lines.insert(0, f"Connection tests, from the namespace {NAMESPACE}:")
+        lines.insert(0, f"Connection tests, from {_origin(platform)}:")
     passed = {name for name, (texts, _) in finished.items() if not texts}
     warnings = [] if passed == set(entry_names) else checked.warnings
     differences = [*checked.differences, *problems]

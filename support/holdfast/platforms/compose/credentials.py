@@ -63,12 +63,13 @@ def stored_values(project: Project) -> dict[str, str]:
     return values
 
 
-def stored_credentials(project: Project) -> Iterator[str]:
-    """Yield every password and token that the project's containers were given."""
+def stored_credentials(project: Project) -> Iterator[tuple[str, str]]:
+    """Yield every password and token that the project's containers were given, after a name for its place."""
     for reference, value in stored_values(project).items():
-        yield from secrets_in_text(value, is_credential_name)
-        if is_credential_name(reference.partition("/")[2]) and value not in HARMLESS_VALUES:
-            yield value
+        for number, secret in enumerate(secrets_in_text(value, is_credential_name), 1):
+            yield f"{reference} ({number})", secret
+        if value and is_credential_name(reference.partition("/")[2]) and value not in HARMLESS_VALUES:
+            yield reference.removesuffix(".secret"), value
 
 
 def read_file(project: Project, container: Container, path: str) -> str | None:

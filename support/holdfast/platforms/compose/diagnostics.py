@@ -25,7 +25,7 @@ def collect_diagnostics(project: Project, services: Collection[str], now: dateti
 
     Raises DockerError, before anything is shown, if the credentials cannot be read.
     """
-    masker = OutputMasker(stored_credentials(project))
+    masker = OutputMasker(value for _, value in stored_credentials(project))
     containers = sorted(project.containers(), key=lambda container: container.is_ready)
     rows = [
         (each.name, each.service, each.status, each.health, each.restarts, each.restart_policy, describe_problem(each))

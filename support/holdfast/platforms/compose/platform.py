@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterable, Mapping, Sequence, Set
+from collections.abc import Callable, Collection, Mapping, Sequence, Set
 from datetime import UTC, datetime, timedelta
 from functools import cached_property
 
@@ -183,9 +183,9 @@ class ComposePlatform(Platform):
             return []
         return sorted({container.details["Config"]["Image"] for container in containers})
 
-    def stored_secrets(self, profile: Profile) -> Iterable[str]:
+    def stored_secrets(self, profile: Profile) -> Mapping[tuple[str, str], str]:
         del profile
-        return list(credentials.stored_credentials(self.project))
+        return {(self.project.name, place): value for place, value in credentials.stored_credentials(self.project)}
 
     def configuration(self, namespace: str, owns: Callable[[str], bool]) -> ConfigSnapshot:
         del namespace
