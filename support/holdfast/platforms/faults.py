@@ -15,6 +15,7 @@ from holdfast.faults.node_agent.dependency import Destination
 from holdfast.faults.node_agent.effects import DEFAULT_WITNESSES, Witness
 from holdfast.faults.scripts import Processes
 from holdfast.kube import Json
+from holdfast.observer.load import LoadPlan, LoadResult
 from holdfast.platforms.instances import Pod
 from holdfast.profiles import Profile
 from holdfast.profiles.workload import WorkloadSection
@@ -104,6 +105,16 @@ class NetworkFaults(Protocol):
         """Build the fault that delays the answers to their calls to a dependency, or with 0 drops those calls."""
 
 
+class LoadTest(Protocol):
+    """Generated load, once its fault is injected."""
+
+    def has_finished(self) -> bool:
+        """Return whether the load has finished or failed."""
+
+    def read(self) -> LoadResult:
+        """Return the requests that have been sent so far."""
+
+
 class FaultBuilder(Protocol):
     """Builds a platform's faults, without injecting them. A method raises Skipped if the platform lacks its fault."""
 
@@ -124,6 +135,9 @@ class FaultBuilder(Protocol):
 
     def hold_down(self, target: FaultTarget, seconds: float) -> Fault:
         """Build the fault that stops exactly these instances, such as a primary, and keeps them down for a time."""
+
+    def generate_load(self, profile: Profile, plan: LoadPlan, run: str) -> tuple[Fault, LoadTest]:
+        """Build the load generator if necessary, and return the fault that runs it, with the load to read."""
 
     @property
     def network(self) -> NetworkFaults:

@@ -8,7 +8,9 @@ from functools import cached_property
 
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.limits import Limits
+from holdfast.base.progress import ProgressReporter
 from holdfast.base.settings import RunSettings
+from holdfast.clusters import lab
 from holdfast.facts.attach import Attachment
 from holdfast.facts.stored_secrets import mask_credentials
 from holdfast.faults.stop import StopMonitor
@@ -19,6 +21,7 @@ from holdfast.platforms.compose import credentials, networks
 from holdfast.platforms.compose.diagnostics import collect_diagnostics
 from holdfast.platforms.compose.docker import Docker, DockerError
 from holdfast.platforms.compose.faults.builder import ComposeFaults
+from holdfast.platforms.compose.faults.load import build_vegeta
 from holdfast.platforms.compose.faults.session import open_session
 from holdfast.platforms.compose.instances import ServiceInstances
 from holdfast.platforms.compose.observer import ContainerAgent, ensure_image
@@ -26,6 +29,7 @@ from holdfast.platforms.compose.project import PROJECT_LABEL, Project
 from holdfast.platforms.faults import FaultSession
 from holdfast.profiles import Profile
 from holdfast.profiles.observer import PUBLIC_IMAGE, ObserverSection
+from holdfast.programs import optional
 
 _HOST_SETTINGS = ("RestartPolicy", "Memory", "NanoCpus", "CpuQuota")  # `docker update` changes them in place
 
@@ -145,6 +149,14 @@ class ComposePlatform(Platform):
         ensure_image(self.docker, image, limits.observer_ready)
         return open_session(self.project, profile, settings.run, image, stop)
 
+    # Which scenarios can run
+
+    def why_unmet(self, profile: Profile, need: str) -> str:
+        if need == "load_generator":
+            return optional.why_unavailable(optional.VEGETA)
+        reason = super().why_unmet(profile, need)
+        return reason or lab.installed().why_tag_unmet_on_compose(self.project.name, f"needs.{need}")
+
     # The frame of a run
 
     def prepare(self, profile: Profile, scenarios: Sequence[Set[str]]) -> Profile:
@@ -170,7 +182,9 @@ class ComposePlatform(Platform):
             raise Refusal(problem, remedy, ExitCode.NO_PLATFORM)
 
     def begin_run(self, profiles: Mapping[str, Profile], scenarios: Sequence[Set[str]], run: str) -> None:
-        del profiles, scenarios, run
+        del profiles, run
+        if optional.needed_by(scenarios, {optional.VEGETA: "needs.load_generator"}):
+            optional.try_build(optional.VEGETA, lambda: build_vegeta(self.project), ProgressReporter())
         self.project.follow_health()
 
     def properties(self) -> dict[str, str]:

@@ -13,7 +13,7 @@ from holdfast.platforms.compose.docker import Docker, NoSuchObject
 
 PROJECT_LABEL = "com.docker.compose.project"
 SERVICE_LABEL = "com.docker.compose.service"
-_CONFIG_LABEL = "com.docker.compose.config-hash"
+CONFIG_LABEL = "com.docker.compose.config-hash"
 # `docker compose run` makes one-off containers. An image that Compose has built has the two labels above, and passes
 # them on to any container of it, but it lacks this one.
 _REPLICA = "com.docker.compose.oneoff=False"
@@ -47,7 +47,7 @@ class Container:
     @property
     def revision(self) -> str:
         """A short text that changes with the service's definition and with its image."""
-        return self.labels.get(_CONFIG_LABEL, "")[:6] + str(self.details["Image"]).removeprefix("sha256:")[:6]
+        return self.labels.get(CONFIG_LABEL, "")[:6] + str(self.details["Image"]).removeprefix("sha256:")[:6]
 
     @property
     def environment(self) -> dict[str, str]:

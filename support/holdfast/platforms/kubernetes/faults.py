@@ -7,20 +7,25 @@ from dataclasses import dataclass, replace
 
 from holdfast.base.english import the
 from holdfast.base.errors import Skipped, Unknown
+from holdfast.base.progress import ProgressReporter
+from holdfast.clusters import load_generator
 from holdfast.faults import history
 from holdfast.faults.base import Fault
 from holdfast.faults.calls import ProxyFault
 from holdfast.faults.crashes.sigkill import PodsCrashed, PodsKilled, ProcessesKilled
 from holdfast.faults.held_down import PodsHeldDown
+from holdfast.faults.load import LoadSpikeFault
 from holdfast.faults.node_agent.effects import ContainersFrozen
 from holdfast.faults.node_agent.fault import JobSettings, why_no_agent
 from holdfast.faults.pods import PodDeleted, PodsDeleted
 from holdfast.faults.processes import ContainerRef, ProcessesFrozen, why_cannot_freeze
 from holdfast.faults.sizes import ScaledDown
 from holdfast.kube import Cluster
+from holdfast.observer.load import LoadPlan, LoadRun
 from holdfast.platforms.faults import FaultTarget, PodLoss
 from holdfast.platforms.instances import Pod
 from holdfast.platforms.kubernetes.network import ClusterNetwork
+from holdfast.profiles import Profile
 
 
 @dataclass(frozen=True, slots=True)
@@ -88,6 +93,11 @@ class KubernetesFaults:
 
     def hold_down(self, target: FaultTarget, seconds: float) -> Fault:
         return PodsHeldDown(_containers_of(target), seconds)
+
+    def generate_load(self, profile: Profile, plan: LoadPlan, run: str) -> tuple[Fault, LoadRun]:
+        generator = load_generator.install_load_generator(self.cluster, profile.observer, ProgressReporter())
+        load = LoadRun(self.cluster, plan, generator, run)
+        return LoadSpikeFault(profile.cluster.namespace, load), load
 
     @property
     def network(self) -> ClusterNetwork:

@@ -13,6 +13,7 @@ from holdfast.faults.base import Fault
 from holdfast.faults.calls import ProxyFault
 from holdfast.faults.node_agent.dependency import Destination
 from holdfast.faults.node_agent.program.network import DNS
+from holdfast.observer.load import LoadPlan
 from holdfast.platforms.compose.faults import healing
 from holdfast.platforms.compose.faults.attached import OBSERVER_ROLE, own_filter
 from holdfast.platforms.compose.faults.base import ContainerFault
@@ -23,6 +24,7 @@ from holdfast.platforms.compose.faults.disturbances import (
     ContainersHung,
 )
 from holdfast.platforms.compose.faults.lifecycle import ContainersCrashed, ContainersRestarted, ContainersStopped
+from holdfast.platforms.compose.faults.load import ContainerLoad, build_vegeta
 from holdfast.platforms.compose.faults.proxy import ContainerProxyFault
 from holdfast.platforms.compose.project import Container, Project
 from holdfast.platforms.faults import Endpoint, FaultTarget, PacketDrop, PodLoss
@@ -71,6 +73,11 @@ class ComposeFaults:
 
     def hold_down(self, target: FaultTarget, seconds: float) -> Fault:
         return _as_fault(ContainersStopped(self.project.name, _names(target), seconds))
+
+    def generate_load(self, profile: Profile, plan: LoadPlan, run: str) -> tuple[Fault, ContainerLoad]:
+        del profile, run
+        load = ContainerLoad(self.project.name, [], float(plan.seconds), plan, build_vegeta(self.project))
+        return _as_fault(load), load
 
     @property
     def network(self) -> ProjectNetwork:

@@ -8,6 +8,7 @@ from collections.abc import Callable, Mapping
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
 from holdfast.faults.intents import ByDocker, ByItself, InContainer, Remedy
 from holdfast.platforms.compose.docker import DockerError, NoSuchObject
+from holdfast.platforms.compose.faults import recreating
 from holdfast.platforms.compose.faults.attached import running_for
 from holdfast.platforms.compose.faults.helper import END_HELPER, HELPER_ROLE
 from holdfast.platforms.compose.project import Container, Project
@@ -87,4 +88,8 @@ def _run_command(project: Project, step: InContainer) -> str:
     return f"reverted in {container.name}"
 
 
-_ACTIONS: Mapping[str, Callable[[Project, ByDocker], str]] = {START: _start, END_HELPER: _end_helper}
+_ACTIONS: Mapping[str, Callable[[Project, ByDocker], str]] = {
+    START: _start,
+    END_HELPER: _end_helper,
+    recreating.RECREATE: recreating.restore,
+}
