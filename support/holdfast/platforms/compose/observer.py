@@ -42,6 +42,7 @@ runpy.run_module("observer_agent.stdio", run_name="__main__")
 _CONFINED = (
     *("--read-only", "--tmpfs=/tmp:mode=1777", "--cap-drop=ALL", "--security-opt=no-new-privileges"),
     "--log-driver=none",  # its responses may hold credentials
+    "--cpu-shares=16384",  # it needs little CPU, but at once: a request that starts late makes a result inconclusive
     "--dns-search=.",  # the name of a stopped service must not be completed to another machine's
     *("--dns-option=timeout:1", "--dns-option=attempts:2"),
 )
