@@ -51,6 +51,18 @@ def host_name(project: Project, service: str) -> str:
     return service
 
 
+def leads_to_container(project: Project, host: str) -> bool:
+    """Return whether a host is the address of a container of the project, or its name in Docker's DNS."""
+    for container in project.containers():
+        if host == address_of(project, container):
+            return True
+        for network in usable_networks(project, container):
+            has_dns = network in container.networks and network not in (HOST, DEFAULT_BRIDGE)
+            if has_dns and host in (container.name, *(container.networks[network].get("Aliases") or [])):
+                return True
+    return False
+
+
 def networks_to_join(project: Project, services: Collection[str]) -> list[str]:
     """Return the networks of these services. Raises Refusal if a service's name leads to a stranger there."""
     names: dict[str, None] = {}

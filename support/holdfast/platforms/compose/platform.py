@@ -16,7 +16,7 @@ from holdfast.facts.stored_secrets import mask_credentials
 from holdfast.faults.stop import StopMonitor
 from holdfast.kube.execution import ExecResult
 from holdfast.observer.observer import Observer, SingleObserver
-from holdfast.platforms.base import ConfigSnapshot, Platform
+from holdfast.platforms.base import ConfigSnapshot, Platform, Resolve
 from holdfast.platforms.compose import credentials, networks
 from holdfast.platforms.compose.diagnostics import collect_diagnostics
 from holdfast.platforms.compose.docker import Docker, DockerError
@@ -116,6 +116,9 @@ class ComposePlatform(Platform):
     def host_of(self, namespace: str, service: str) -> str:
         del namespace
         return networks.host_name(self.project, service)
+
+    def is_internal(self, host: str, namespaces: Sequence[str], resolve: Resolve) -> bool:
+        return networks.leads_to_container(self.project, host) or super().is_internal(host, namespaces, resolve)
 
     def now(self) -> datetime:
         return datetime.now(UTC) + self._clock_offset
