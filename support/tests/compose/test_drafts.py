@@ -86,6 +86,7 @@ def test_a_proxy_and_its_application_are_one_website_and_tools_are_left_out(draf
         "worker": {"service": "worker"},
     }
     (site,) = profile["web"].values()
+    assert (site["url"], site["address"]) == ("http://localhost", "proxy:80")
     assert (site["workloads"], site["uses"]) == (["proxy", "app"], ["db"])
 
 

@@ -153,11 +153,21 @@ def _websites(
                 behind = [service for service in programs if front.refers_to(service) and not _is_worker(service)]
             chain += [service for service in behind if service is not front]
         port = _http_port(front)
-        entry: dict[str, Any] = {"url": f"http://{front.name}" + (f":{port}" if port != 80 else ""), "page": "/"}
+        mode, _, owner = front.body.get("network_mode", "").partition(":")
+        host = owner if mode == "service" else front.name
+        entry: dict[str, Any] = {"url": f"http://{host}" + (f":{port}" if port != 80 else ""), "page": "/"}
+        comments = {}
+        if (published := front.published_ports.get(port, "")).isdecimal():  # applications often check the Host header
+            entry = {
+                "url": f"http://localhost:{published}".removesuffix(":80"),
+                "address": f"{host}:{port}",
+                "page": "/",
+            }
+            comments["address"] = "where the observer connects, on the project's network"
         entry["workloads"] = [service.name for service in chain]
         if uses := [store.name for store in stores if _is_used(store, chain, project)]:
             entry["uses"] = uses
-        comments = {"page": "a page that needs the stores in `uses`"} if uses else {}
+            comments["page"] = "a page that needs the stores in `uses`"
         yield DiscoveredComponent("web", front.name, f"a website at {entry['url']}", entry, comments=comments)
 
 

@@ -41,6 +41,7 @@ runpy.run_module("observer_agent.stdio", run_name="__main__")
 """
 _CONFINED = (
     *("--read-only", "--tmpfs=/tmp:mode=1777", "--cap-drop=ALL", "--security-opt=no-new-privileges"),
+    "--cpu-shares=4096",  # it must not be late when the services are busy
     "--log-driver=none",  # its responses may hold credentials
     "--cpu-shares=16384",  # it needs little CPU, but at once: a request that starts late makes a result inconclusive
     "--dns-search=.",  # the name of a stopped service must not be completed to another machine's
@@ -76,14 +77,18 @@ class ContainerAgent(Agent):
         self._errors = tempfile.TemporaryFile()  # noqa: SIM115 - it lasts as long as the container
         self._has_ended = False
 
-    def start(self, source: ObserverSection, networks: Sequence[str], within: float) -> None:
-        """Start the container on these networks, and load the agent's code. Raises NotInstalled."""
+    def start(self, source: ObserverSection, networks: Sequence[str], on_host: Collection[str], within: float) -> None:
+        """Start the container on these networks, and load the agent's code. Raises NotInstalled.
+
+        `on_host` names the services that use the network of Docker's host.
+        """
         ensure_image(self._docker, source.image, within)
         first, *others = sorted(networks or ["bridge"], key=lambda name: name == "bridge")
         labels = {ROLE: "observer", "holdfast.dev/run": self._run, "holdfast.dev/project": self._project}
         command = [
             *("docker", "run", "--rm", "--interactive", "--sig-proxy=false", "--pull=never", "--no-healthcheck"),
             *(f"--name={self._name}", f"--network={first}", f"--user={source.user or 10001}", *_CONFINED),
+            *(f"--add-host={service}:host-gateway" for service in on_host),
             *(f"--label={name}={value}" for name, value in labels.items()),
             *("--entrypoint=python3", source.image, "-c", _LOADER, self._run, bundle_for(self._profiles).digest),
         ]

@@ -133,13 +133,13 @@ class ComposePlatform(Platform):
     # The observer and faults
 
     def start_observer(self, profiles: Collection[Profile], run: str, limits: Limits) -> Observer:
-        services = {container.service for container in self.project.containers()}
+        containers = self.project.containers()
+        services = {container.service for container in containers}
         named = {name for profile in profiles for name in _services_of(profile)}
+        joined = networks.networks_to_join(self.project, named & services or services)
+        on_host = {container.service for container in containers if container.network_mode == networks.HOST}
         agent = ContainerAgent(self.docker, self.project.name, run, profiles)
-        source = _observer_settings(next(iter(profiles)))
-        agent.start(
-            source, networks.networks_to_join(self.project, named & services or services), limits.observer_ready
-        )
+        agent.start(_observer_settings(next(iter(profiles))), joined, on_host, limits.observer_ready)
         self._agent = agent
         return SingleObserver(agent, run)
 
