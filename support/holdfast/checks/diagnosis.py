@@ -112,7 +112,7 @@ def logged_errors(system: Installation) -> list[str]:
     @functools.cache
     def masker_for(namespace: str) -> OutputMasker:
         if system.platform.why_not_kubernetes:
-            return OutputMasker(system.platform.stored_secrets(system.profile).values())
+            return OutputMasker(system.platform.stored_secrets(system.profile))
         return log_masker(system.cluster, namespace, system.cluster.list("pods", namespace))
 
     for name, entry in system.profile.entries.items():

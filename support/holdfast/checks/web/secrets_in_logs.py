@@ -25,7 +25,7 @@ def all_secrets(system: Installation, used: Mapping[str, str]) -> Mapping[str, s
     """
     kinds = dict(used)
     if system.platform.why_not_kubernetes:
-        kinds |= dict.fromkeys(system.platform.stored_secrets(system.profile).values(), "password")
+        kinds |= dict.fromkeys(system.platform.stored_secrets(system.profile), "password")
     else:
         for body in system.cluster.list("secrets", system.namespace):
             for key, encoded in body.get("data", {}).items():

@@ -200,7 +200,7 @@ class ComposePlatform(Platform):
             return []
         return sorted({container.details["Config"]["Image"] for container in containers})
 
-    def stored_secrets(self, profile: Profile) -> Mapping[tuple[str, str], str]:
+    def secrets_by_place(self, profile: Profile) -> Mapping[tuple[str, str], str]:
         del profile
         return {(self.project.name, place): value for place, value in credentials.stored_credentials(self.project)}
 

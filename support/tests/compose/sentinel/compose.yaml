@@ -17,8 +17,8 @@ services:
     <<: *redis
     command: [sh, -c, 'exec redis-server --requirepass "$$REDIS_PASSWORD" --masterauth "$$REDIS_PASSWORD" --appendonly yes --repl-diskless-sync-delay 0']
     volumes: ["main:/data"]
-  redis_b: {<<: *replica, volumes: ["b:/data"]}
-  redis_c: {<<: *replica, volumes: ["c:/data"]}
+  redis_b: {<<: *replica, volumes: ["second:/data"]}
+  redis_c: {<<: *replica, volumes: ["third:/data"]}
   sentinel:
     <<: *redis
     deploy: {replicas: 3}
@@ -36,4 +36,4 @@ services:
         END
         exec redis-sentinel sentinel.conf --protected-mode no
 
-volumes: {main: {}, b: {}, c: {}}
+volumes: {main: {}, second: {}, third: {}}
