@@ -1,4 +1,4 @@
-"""Recreates a service with `docker compose up`, from the files with which it was started."""
+"""Recreates a service with `docker compose create`, from the files with which it was started."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from holdfast.platforms.compose.docker import DockerError
 from holdfast.platforms.compose.project import CONFIG_LABEL, PROJECT_LABEL, Container, Project
 
 RECREATE = "recreate"
-_UP_S = 180.0
+_COMMAND_S = 180.0
 
 
 @dataclass(frozen=True, slots=True)
@@ -64,9 +64,13 @@ class ServiceDefinition:
             environment = {name: value.replace("$", "$$") for name, value in variables.items()}
             overlay = json.dumps({"services": {self.service: {"environment": environment}}}).encode()
             options.append("--file=-")
-        up = ["up", "--detach", "--force-recreate", "--no-deps", "--no-build", "--pull=never"]
-        up.append(f"--scale={self.service}={self.replicas}")
-        project.docker.run("compose", *options, "--progress=quiet", *up, self.service, stdin=overlay, within=_UP_S)
+        # `up --no-deps` would change the service's hash, and without that option it would start other services.
+        if old := [container.id for container in project.containers(self.service)]:
+            project.docker.run("stop", *old, within=_COMMAND_S)
+            project.docker.run("rm", *old)
+        create = ["create", "--no-recreate", "--no-build", "--pull=never", f"--scale={self.service}={self.replicas}"]
+        project.docker.run("compose", *options, *create, self.service, stdin=overlay, within=_COMMAND_S)
+        project.docker.run("start", *(container.id for container in project.containers(self.service)))
 
     def is_running(self, project: Project) -> bool:
         """Return whether the service's containers run, and have this definition."""
@@ -86,9 +90,9 @@ class ServiceDefinition:
 
 
 def restore(project: Project, step: ByDocker) -> str:
-    """Carry out the revert step of a definition, unless the service has it or has been removed. Raises DockerError."""
+    """Carry out the revert step of a definition, unless the service has it or the project is gone."""
     definition = ServiceDefinition(**step.arguments)
-    if not project.containers(definition.service) or definition.is_running(project):
+    if not project.containers() or definition.is_running(project):
         return ""
     definition.require_unchanged(project)
     definition.recreate(project, {})

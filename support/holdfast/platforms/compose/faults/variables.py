@@ -24,8 +24,8 @@ class VariablesChanged(ContainerFault):
 
     spec = FaultSpec(
         kind="variables-changed",
-        mechanism="docker compose up",
-        effects=effects.EVICTS_POD,
+        mechanism="docker compose create",
+        effects=effects.STOPS_CONTAINER,  # a read-only container loses no more by being replaced
         permissions=(),
         stands_for=means.RELEASE.kinds,
     )
@@ -43,6 +43,8 @@ class VariablesChanged(ContainerFault):
     def why_unfit(cls, project: Project, container: Container) -> str:
         if not container.details["HostConfig"].get("ReadonlyRootfs"):
             return f"other settings need a new container, and {container.name} may hold data: it is not `read_only`"
+        if any(mount["Type"] == "volume" for mount in container.mounts):
+            return f"other settings need a new container, and that might not get the volumes of {container.name}"
         return super().why_unfit(project, container)
 
     def precheck(self, owner: Owner) -> str:
