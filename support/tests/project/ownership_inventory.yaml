@@ -55,6 +55,16 @@ holdfast/faults/intents.py:
   operations: .delete, .delete, .delete, .patch, .patch, .patch
   fault: reverts it as its record says
   mark: intents are created by the run or found by their label, and a copy's objects have the copy's label
+holdfast/platforms/compose/faults/lifecycle.py:
+  operations: .apply
+  fault: starts the containers that it has stopped
+holdfast/platforms/compose/faults/records.py:
+  operations: .apply
+  fault: reverts it as its record says
+  mark: records are listed by their labels, and the name of each volume has the random name of its lease
+holdfast/platforms/compose/faults/session.py:
+  operations: .apply
+  fault: starts the containers that have exited since the first one
 holdfast/faults/janitor.py:
   operations: delete
   harmless: a verb in a Role
