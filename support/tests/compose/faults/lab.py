@@ -32,7 +32,14 @@ class Lab:
         self.project = Project(Docker(), name)
         self.faults = ComposeFaults(self.project)
         workloads = {service: {"service": service, "port": 8000} for service in SERVICES}
-        self.settings = {"promises": ["web"], "compose": {"project": name}, "workloads": workloads} | more
+        site = {"url": "http://web:8000", "workloads": [next(iter(more.get("workloads", workloads)))]}
+        self.settings = {
+            "promises": ["web"],
+            "compose": {"project": name},
+            "workloads": workloads,
+            "web": {"site": site},
+        }
+        self.settings |= more
         self.profile = Profile.model_validate(self.settings)
 
     def container(self, service):
