@@ -12,7 +12,7 @@ from support.tests.compose.projects import docker
 
 PROFILE = """
 promises: [web, postgres]
-workloads: {app: {service: web, port: 8000, health: /healthz}}
+workloads: {app: {service: web, replicas: 2, port: 8000, health: /healthz}}
 postgres:
   database: {service: db, replicas: 1, account: {user: shop, database: shop, secret: db/POSTGRES_PASSWORD}}
 web: {shop: {url: "http://web:8000", workloads: [app], uses: [database]}}
@@ -31,9 +31,9 @@ SERVED = "customers are served again within 20 seconds after the failure has end
 
 def run(shop, folder, traffic, fault, promise):
     profile = yaml.safe_load(PROFILE) | {"compose": {"project": shop.name}, "observer": {"image": IMAGE}}
-    (folder / "shop.yaml").write_text(yaml.safe_dump(profile))
+    (folder / "holdfast.yaml").write_text(yaml.safe_dump(profile))
     (folder / "fault.feature").write_text(FEATURE.format(traffic=traffic, fault=fault, promise=promise))
-    command = [Path(sys.executable).with_name("holdfast"), "test", "--profile", "./shop.yaml", "fault.feature"]
+    command = [Path(sys.executable).with_name("holdfast"), "test", "fault.feature"]
     result = subprocess.run(
         command, cwd=folder, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=400
     )

@@ -33,8 +33,8 @@ def states(lab):
 
 
 def holdfast(lab, folder, *arguments, **broken):
-    (folder / "lab.yaml").write_text(yaml.safe_dump(lab.settings | broken))
-    command = [Path(sys.executable).with_name("holdfast"), *arguments, "--profile", "./lab.yaml"]
+    (folder / "holdfast.yaml").write_text(yaml.safe_dump(lab.settings | broken))
+    command = [Path(sys.executable).with_name("holdfast"), *arguments]
     return subprocess.run(command, cwd=folder, capture_output=True, text=True, timeout=180)
 
 
