@@ -39,7 +39,7 @@ Feature: Automatic failover of a database
       And there was never more than one primary database
 
     @PG-103 @PG-104 @PG-105 @disruptive @id.470
-    Scenario: A replica takes over when the primary database is stopped, and there are never two primaries
+    Scenario: A replica takes over while the primary database is stopped
       After a crash, the primary may simply come back. This one stays down until a replica has taken over.
 
       When the primary database is stopped for up to 60 seconds

@@ -45,7 +45,7 @@
       name: Only one database confirms writes even when the watchdog of the leader hangs
       when: [the watchdog of the leading database freezes for up to 60 seconds]
     id.470:
-      name: A replica takes over when the primary database is stopped, and there are never two primaries
+      name: A replica takes over while the primary database is stopped
       when: [the primary database is stopped for up to 60 seconds]
 
 - feature: Automatic failover of a database

@@ -65,6 +65,9 @@ holdfast/platforms/compose/faults/records.py:
 holdfast/platforms/compose/faults/session.py:
   operations: .apply
   fault: starts the containers that have exited since the first one
+holdfast/scenario/injection/disturbances.py:
+  operations: .drop, .drop, .drop
+  fault: builds the one that drops packets
 holdfast/faults/janitor.py:
   operations: delete
   harmless: a verb in a Role
