@@ -21,6 +21,7 @@ from holdfast.faults import means
 from holdfast.faults.base import Fault
 from holdfast.faults.crashes import PodsKilled, ProcessesKilled
 from holdfast.faults.drain import NodeDrained
+from holdfast.faults.held_down import PodsHeldDown
 from holdfast.faults.node_agent.effects import PodsCutOff
 from holdfast.faults.nodes import ClusterPowerOff, NodeFault
 from holdfast.faults.pods import PodDeleted
@@ -185,6 +186,7 @@ POWERLESS, RELEASE = "the node of the primary database loses its power", "a new 
     ("subject", "sentence", "fault"),
     [
         ("orders", FREEZES, ProcessesFrozen([place("orders-db-2")], [], 60)),
+        ("orders", "the primary database is stopped for 20 seconds", PodsHeldDown([place("orders-db-2")], 20)),
         ("notes", KILLED, PodsKilled(NS, ["site-1"])),
         ("notes", 'the database "orders" that it uses crashes', ProcessesKilled(place("orders-db-0"), [])),
         ("orders", "every database is killed without warning", PodsKilled(NS, ["orders-db-0", "orders-db-1"])),

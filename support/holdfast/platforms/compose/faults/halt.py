@@ -35,7 +35,7 @@ def halt(project: Project) -> tuple[list[str], bool]:
 def _stop_runs(project: Project, run_by_container: Mapping[str, str]) -> list[str]:
     for name in run_by_container:
         with contextlib.suppress(NoSuchObject):
-            project.docker.run("stop", name)
+            project.docker.run("stop", "-t", "2", name)
     return [f"run {run} will stop, if it is still running" for run in run_by_container.values()]
 
 
