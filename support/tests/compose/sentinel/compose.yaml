@@ -34,6 +34,6 @@ services:
         sentinel down-after-milliseconds shop 2000
         sentinel failover-timeout shop 10000
         END
-        exec redis-sentinel sentinel.conf --protected-mode no
+        exec redis-server sentinel.conf --sentinel --protected-mode no
 
 volumes: {main: {}, second: {}, third: {}}
