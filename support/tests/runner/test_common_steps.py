@@ -44,12 +44,14 @@ def _scenarios() -> dict[str, list[str]]:
     return scenarios
 
 
-def _rejected_steps(profile: Profile, folder: str, monkeypatch: pytest.MonkeyPatch) -> dict[str, list[str]]:
-    """Return the errors of each common step that has any."""
+def _rejected_steps(
+    profile: Profile, folder: str, monkeypatch: pytest.MonkeyPatch, scenarios: dict[str, list[str]] | None = None
+) -> dict[str, list[str]]:
+    """Return the errors of each scenario that has any. By default, there is one for each common step."""
     monkeypatch.setattr(vocabulary, "load_valid_profiles", lambda _: {"ours": profile})
     rejected = {}
     with vocabulary.temporary_scope(vocabulary.scope_of([])):
-        for line, steps in _scenarios().items():
+        for line, steps in (scenarios or _scenarios()).items():
             text = "\n".join(["Feature: A", "@disruptive", "Scenario: B", *steps])
             (scenario,) = parse_feature(text, filename=f"/team/{folder}/a.feature").scenarios
             errors = [f"{step.name}: not one meaning" for step in scenario.steps if len(readings_of(step)) != 1]
@@ -77,3 +79,14 @@ def test_with_two_websites_in_the_folder_of_one(tmp_path: Path, monkeypatch: pyt
     profile = DiscoveryRun([*_WEBSITE[:-1], *_SECOND_WEBSITE, *stores], tmp_path).profile
     _, second = profile.web
     assert _rejected_steps(profile, f"features/web/{second}", monkeypatch) == {}
+
+
+def test_the_sentinel_of_a_redis_with_any_name(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    profile = DiscoveryRun(manifests("redis-spotahome"), tmp_path).profile
+    assert "cache" not in profile.stores
+    steps = [
+        "Given data is being saved in the cache all the time",
+        "When a Sentinel is killed",
+        "Then the Sentinel is healthy again within 30 seconds",
+    ]
+    assert _rejected_steps(profile, "features", monkeypatch, {"Sentinel": steps}) == {}

@@ -508,6 +508,7 @@ then:
     <the> <service> <is back> <within> after/of the fault/failure/partition/hang/freeze ([has] end~/heal~ | is over)
   the <part> is healthy again <within>: |
     <the> <part> (<is healthy> | is running again | has all [of] its <ready replicas> [back | again]) <within>
+  the <sentinel> is healthy again <within>: <the> <sentinel> <is healthy> <within>
   the <backend> is healthy again <within>: <the> <backend> (<recovers> | start~ again) <within>
   the <its pods> is healthy again <within>: <its pods> (<is healthy> | <recovers> | is running [again]) <within>
   <state>: <state>
