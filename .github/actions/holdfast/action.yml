@@ -106,6 +106,7 @@ runs:
         key: holdfast/${{ steps.install.outputs.name }}/${{ github.run_id }}/${{ github.run_attempt }}
     - name: Upload the report
       if: always() && steps.install.outputs.reports != ''
+      # GitHub Enterprise Server may not support this version.
       uses: actions/upload-artifact@v7
       with:
         name: ${{ steps.install.outputs.name }}
