@@ -3,9 +3,9 @@ Feature: New versions of a website
 
   A release replaces every pod while customers are using the website, and they must not notice this.
   holdfast tests it by deploying the current version again; to test a real release, use `holdfast watch`.
-  A version that cannot start must never replace the old one, or the website is down until somebody repairs it.
+  A version that cannot be downloaded must not replace the old one, or the website is down until somebody repairs it.
 
-  Rule: Customers notice neither a good version nor one that cannot start
+  Rule: Customers notice neither a good version nor one that cannot be downloaded
 
     Background:
       Given customers are looking at pages

@@ -29,7 +29,7 @@ Feature: Failing and slow services
 
     @HD-241 @critical @disruptive @needs.fault_proxy @id.238
     Scenario Outline: While the <service> hangs, a page takes at most 2 seconds and an order at most 5 seconds
-      Customers who look up their old orders need neither service, so they must still be served within 300 milliseconds.
+      The last step is about the customers who look up their old orders. They need neither service, and must not wait.
       A new order cannot be confirmed while a service hangs, so the stock does not change.
 
       Given customers are looking up their orders

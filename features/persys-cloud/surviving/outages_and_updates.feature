@@ -1,16 +1,17 @@
 Feature: Outages and updates of the cloud
 
-  Servers stop answering, networks fail, the database is lost, and
-  new versions come every week. Whatever happens, a customer
-  who was told "accepted" gets the workload exactly once, and
-  one who was told "no" does not find it on the bill.
+  Servers stop answering, networks fail, the database is lost, and new versions come every week.
+  Whatever happens, a customer who was told "accepted" gets the workload exactly once, and one who
+  was told "no" does not find it on the bill.
+  "This server" is the server that is cut off. "The other workloads" are those that were running
+  before the failure, and have no reason to move.
 
   Rule: The workloads of a lost server move, and none runs twice afterwards
 
     @failover @PC-509 @PC-654 @PC-401 @critical @disruptive @id.351
     Scenario: An unreachable server loses its workloads, gets no new ones, and keeps no duplicate
       One workload of this server fits no other server, so it cannot move.
-      The server is connected again just before the last check.
+      The last step ends the failure: it connects the server again, and then counts the workloads.
 
       Given workloads are running on every server
       When one of the servers is cut off from the schedulers

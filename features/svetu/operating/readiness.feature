@@ -1,10 +1,10 @@
 Feature: Marketplace readiness
 
-  The marketplace is moving from one old program, the monolith, to a new one for its
-  listings: the listings service. The monolith still receives every customer, and asks the
-  listings service for those who were moved. Before a customer comes, the operator must
-  know whether both work together.
+  The marketplace is moving its listings from one old program, the monolith, to the listings service.
+  The monolith still receives every request, and passes on those of customers who have been switched over.
+  Before a customer comes, the operator must know whether both work together.
   A direct caller is a program that calls the listings service without the monolith.
+  "Everybody" means each caller or customer of a scenario, even if there is only one.
 
   Rule: The operator soon knows whether the marketplace is ready
 
