@@ -221,10 +221,9 @@ class Platform(ABC):
         """Return the records of the test data that runs have written to this system, and not yet removed."""
         return LocalBook(profile)
 
-    def live_runs(self, profile: Profile) -> set[str]:
-        """Return the ids of the active runs that may write to this system."""
-        book = self.leftovers(profile)
-        return book.live_runs(book.recorded_runs())
+    def live_runs(self, profile: Profile, run: str) -> set[str]:
+        """Return the ids of the active runs that may write to this system. From now on, they include `run`."""
+        return LocalBook(profile).join(run)
 
     def properties(self) -> dict[str, str]:
         """Return the properties for the report's environment page. `context` names what is tested."""

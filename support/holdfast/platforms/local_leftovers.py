@@ -57,6 +57,16 @@ class LocalBook(LeftoverBook):
     def live_runs(self, runs: set[str]) -> set[str]:
         return {run for run in runs if run in _OWN_RUNS or self._is_locked(run)}
 
+    def join(self, run: str) -> set[str]:
+        """Show that this run is alive, and return all runs on this machine that have done so and still are."""
+        self.open_for(run)
+        (self._folder / f"{run}.run").touch()
+        markers = {file.stem: file for file in self._folder.glob("*.run")}
+        alive = self.live_runs(set(markers))
+        for ended in markers.keys() - alive:
+            markers[ended].unlink(missing_ok=True)
+        return alive
+
     def _is_locked(self, run: str) -> bool:
         descriptor = _lock_file(self._folder)
         try:

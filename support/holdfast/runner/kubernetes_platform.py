@@ -204,8 +204,8 @@ class KubernetesPlatform(Platform):
     def leftovers(self, profile: Profile) -> ConfigMapBook:
         return ConfigMapBook(self._cluster.unrecorded(), profile.cluster.namespace)
 
-    def live_runs(self, profile: Profile) -> set[str]:
-        del profile  # a store may be shared between namespaces
+    def live_runs(self, profile: Profile, run: str) -> set[str]:
+        del profile, run  # a store may be shared between namespaces
         return {entry.run for entry in presence.entries(self._cluster) if entry.alive}
 
     def properties(self) -> dict[str, str]:

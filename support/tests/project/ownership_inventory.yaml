@@ -118,18 +118,18 @@ holdfast/kube/owned.py:
   operations: .apply, .delete, .patch
   mark: ownership.owns_object
   dry run: the empty patch
+holdfast/observer/in_cluster.py:
+  operations: delete
+  advice: selects the observer's pods by their label
 holdfast/observer/instances.py:
   operations: .patch, .patch
   mark: the workload was listed by its label, or checked by OwnWorkload.installing
 holdfast/observer/leftovers.py:
-  operations: .patch, .patch, .patch, .patch
+  operations: .patch, .patch
   mark: Note checks the ConfigMap, and only entries in holdfast's format are removed
 holdfast/observer/load.py:
   operations: .delete, .delete
   random name: the Job and the Secret of this load
-holdfast/observer/observer.py:
-  operations: delete
-  advice: selects the observer's pods by their label
 holdfast/observer/presence.py:
   operations: .patch, .patch, .patch, .patch, .patch
   mark: Presence checks the ConfigMap

@@ -49,7 +49,7 @@ def test_an_unreachable_url_is_one_sentence(team):
         unused.bind(("127.0.0.1", 0))
         url = f"http://127.0.0.1:{unused.getsockname()[1]}"
         code, output = team.watch("--url", f"{url}/?sig={SIGNATURE}", "--", "touch", "ran")
-    assert code == ExitCode.NO_PLATFORM, output
+    assert code == ExitCode.COMMAND_NOT_RUN, output
     sentence = (
         rf"holdfast: {url} cannot be reached from this machine[^\n.]*refused\): start it, or correct the port\.\n"
     )

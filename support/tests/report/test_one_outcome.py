@@ -54,8 +54,7 @@ def result(status: str, promise: str = "WB-101") -> dict[str, object]:
 @pytest.fixture
 def test(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, chat: str) -> Test:  # noqa: F811
     """`holdfast test` after a green run, without a cluster and a renderer; behave ends as it is told."""
-    for name in ("choice", "hooks_for"):
-        monkeypatch.setattr(run, name, MagicMock())
+    monkeypatch.setattr(run, "platform_choice", MagicMock())
     monkeypatch.setattr("holdfast.checks.quota.during_run.record_resource_usage", lambda *_: contextlib.nullcontext())
     for module in (folders, changes):
         monkeypatch.setattr(module, "reports_dir", lambda: tmp_path)
@@ -125,7 +124,7 @@ def test_a_feature_with_a_mistake_is_refused_before_a_cluster_is_made(test: Test
     ended = test(0, result("passed"), str(file))
     assert (ended.code, ended.red_in_junit) == (ExitCode.USAGE, 1)
     assert all('"Than c" is read as description' in words for words in (ended.summary, ended.chat[0]))
-    assert not run.hooks_for.called  # type: ignore[attr-defined]
+    assert not run.platform_choice.choose_and_export.called  # type: ignore[attr-defined]
 
 
 def test_the_renderer_loads_beside_the_scenarios_and_the_verdict_does_not_wait_for_it(

@@ -31,7 +31,6 @@ def test_cpu_shortage_is_reported_above_the_threshold(tmp_path, monkeypatch, cap
         "unexplained_restarts",
         "known_causes",
         "logged_errors",
-        "collect_diagnostics",
     ):
         monkeypatch.setattr(lifecycle, name, lambda *_: [])
     monkeypatch.setattr(host_cpu, "_STAT", stat := tmp_path / "stat")

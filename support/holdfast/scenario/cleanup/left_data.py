@@ -74,7 +74,7 @@ class ScenarioLeftovers:
     def other_live_runs(self) -> set[str]:
         """Return the ids of the other runs of holdfast that are active, and may write to this system."""
         suite = self.world.suite
-        return suite.platform.live_runs(suite.profile) - {suite.run}
+        return suite.platform.live_runs(suite.profile, suite.run) - {suite.run}
 
     def record_kept(self, what: str, why: str) -> None:
         """Record test data that was deliberately left in place, for `holdfast uninstall` to list with the reason."""
