@@ -28,6 +28,7 @@ class Team:
         (self.folder / "holdfast.yaml").touch()  # without it, an editable install reports into its clone
         self.variables = {name: value for name, value in os.environ.items() if not name.startswith("HOLDFAST_")}
         self.variables |= {"HOLDFAST_STATE": str(home / "state"), "KUBECONFIG": str(home / "none")}
+        self.variables["HOLDFAST_PATIENCE"] = "10"  # at the full rate, a busy host makes the observer late
 
     def write(self, name: str, text: str) -> Path:
         file = self.folder / name
