@@ -9,7 +9,7 @@ import difflib
 import json
 import shutil
 from collections.abc import Collection, Iterable, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from itertools import groupby
 from pathlib import Path
 from typing import Any
@@ -173,7 +173,7 @@ def _prove_on_compose(selectors: Sequence[str], selection: Sequence[str], steps:
     applicable, left_out = [], []
     for system, sabotage in select_variants(selectors):
         if system.name in examples_with_compose() and changes_of(sabotage, system) is not None:
-            applicable.append((system, sabotage))
+            applicable.append((system, replace(sabotage, **sabotage.on_compose)))
         else:
             left_out.append(sabotage.name)
     if not applicable:

@@ -1,5 +1,6 @@
 """The example systems on Docker Compose, run as a user runs them. `.ci/run compose-examples` takes them whole."""
 
+import json
 import os
 import re
 import subprocess
@@ -8,8 +9,14 @@ from pathlib import Path
 
 import pytest
 
-from holdfast.base.errors import ExitCode
+from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.paths import shipped_dir
+from holdfast.faults.intents import parse_remedy
+from holdfast.platforms.compose.docker import Docker
+from holdfast.platforms.compose.faults import reverting
+from holdfast.platforms.compose.faults.attached import Owner
+from holdfast.platforms.compose.faults.variables import VariablesChanged
+from holdfast.platforms.compose.project import Project
 from support.tests.compose.projects import docker
 
 PROJECT_LABEL = "label=com.docker.compose.project=examples-hello-dd"
@@ -50,7 +57,9 @@ def test_up_leaves_a_volume_alone_that_only_has_the_projects_name(run):
 
 def test_the_store_passes_its_smoke_test_and_survives_a_stopped_service(run):
     run("holdfast", "up")
-    assert re.search(r"[1-9]\d* scenarios passed, 0 failed", run("behave", "--tags", "@smoke"))
+    smoke = run("behave", "--tags", "@smoke")
+    assert re.search(r"[1-9]\d* scenarios passed, 0 failed", smoke), smoke
+    assert "Skipped HD-" not in smoke
     assert "1 scenario passed" in run("holdfast", "test", "--no-report", "--tags", "@HD-341 and @HD-124")
 
 
@@ -72,6 +81,31 @@ def test_down_removes_only_what_was_started_from_its_state_folder(run, tmp_path)
 
 
 @WHOLE
+def test_changed_variables_are_reverted_from_their_record_alone(run):
+    run("holdfast", "up")
+    try:
+        project = Project(Docker(), "examples-hello-dd")
+        (before,) = project.containers("pricing-service")
+        fault = VariablesChanged(project.name, [before.name], 60, {"LOG_LEVEL": "DEBUG", "NOTE": "$5"}, "verbose")
+        owner = Owner(project, "test", "")
+        fault.precheck(owner)
+        (record,) = (json.dumps(remedy.data()) for remedy in fault.remedies())
+        fault.inject(owner)
+        fault.verify_injected(owner, 0)
+
+        assert reverting.apply(project, parse_remedy(json.loads(record)))
+        (after,) = project.containers("pricing-service")
+        assert (after.revision, after.environment, after.status) == (before.revision, before.environment, "running")
+
+        settings = Path(before.labels["com.docker.compose.project.working_dir"], "hello-dd-settings.env")
+        settings.write_text(f"{settings.read_text()}EDITED=later\n")
+        with pytest.raises(Refusal, match="no longer describe the service pricing-service"):
+            fault.precheck(owner)
+    finally:
+        run("holdfast", "down")
+
+
+@WHOLE
 @pytest.mark.parametrize(
     ("example", "selection"),
     [("hello-dd", "not @wip"), ("svetu", "not @nightly"), ("persys-cloud", "@journey"), ("bud-stack", "@journey")],
@@ -80,6 +114,7 @@ def test_an_example_keeps_its_promises(run, example, selection):
     try:
         output = run("holdfast", "test", "--no-report", "--profile", example, "--tags", selection)
         assert re.search(r"\b[1-9]\d* scenarios passed", output), output[-8000:]
+        assert re.findall(r".* \.\.\. skipped in .*", output) == [], "a scenario about Kubernetes says so beforehand"
     finally:
         run("holdfast", "down")
 
