@@ -1,4 +1,4 @@
-@failover @on-request @needs.postgres.failover
+@failover @on-request @needs.postgres.failover @needs.kubernetes
 Feature: A database that cannot reach Kubernetes
 
   The Kubernetes API manages the cluster, and is sometimes down or overloaded. Running pods
@@ -7,7 +7,7 @@ Feature: A database that cannot reach Kubernetes
 
   Rule: A database keeps working when all its servers lose access to the Kubernetes API
 
-    @PG-118 @disruptive @needs.kubernetes @needs.node_agent @needs.destructive @id.25
+    @PG-118 @disruptive @needs.node_agent @needs.destructive @id.25
     Scenario: The database keeps accepting writes while it cannot reach the Kubernetes API
       Given data is being saved in the database all the time
       When every database server loses access to the Kubernetes API for 60 seconds

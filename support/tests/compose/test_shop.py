@@ -30,7 +30,7 @@ def test_the_check_signs_in_and_lists_the_faults(workspace):
 
 
 def test_the_smoke_test_passes_without_a_published_port(workspace):
-    assert "3 passed" in workspace.run("test", "--tags=@smoke").replace(" kept", " passed")
+    assert "3 scenarios passed, 0 failed" in workspace.run("test", "--tags=@smoke")
     assert workspace.own_containers() == []
 
 
@@ -50,7 +50,7 @@ def test_the_observer_ends_after_sigkill(workspace):
 
 @pytest.mark.parametrize("command", [("test", "--tags=@smoke"), ("profile", "check"), ("watch", "--", "true")])
 def test_a_missing_daemon_or_project_is_never_green(workspace, command):
-    code = ExitCode.COMMAND_NOT_RUN if "watch" in command else ExitCode.NO_PLATFORM
+    code = ExitCode.NO_PLATFORM
     output = workspace.run(*command, code=code, DOCKER_HOST=f"unix://{workspace.folder}/none.sock")
     assert "Docker does not respond" in output
     workspace.profile.write_text(workspace.profile.read_text().replace(workspace.project.name, "absent"))
