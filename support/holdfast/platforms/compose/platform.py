@@ -15,8 +15,9 @@ from holdfast.facts.attach import Attachment
 from holdfast.facts.stored_secrets import mask_credentials
 from holdfast.faults.stop import StopMonitor
 from holdfast.kube.execution import ExecResult
+from holdfast.kube.locality import Resolve
 from holdfast.observer.observer import Observer, SingleObserver
-from holdfast.platforms.base import ConfigSnapshot, Platform, Resolve
+from holdfast.platforms.base import ConfigSnapshot, Platform
 from holdfast.platforms.compose import credentials, networks
 from holdfast.platforms.compose.diagnostics import collect_diagnostics
 from holdfast.platforms.compose.docker import Docker, DockerError
