@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, Annotated, Any
 from pydantic import BeforeValidator, Field, ModelWrapValidatorHandler, PrivateAttr, model_validator
 
 from holdfast.profiles.addresses import parse_address
+from holdfast.profiles.clients import Client, ClientName
 from holdfast.profiles.external import External
 from holdfast.profiles.observer import ObserverSection
 from holdfast.profiles.overrides import PER_HOST_OPT_INS, Allow, ChangedLimit, KnownDefect, Lacks
@@ -210,6 +211,9 @@ class Profile(_Stores):
     its faults and stops"""
     commands: dict[str, Command] = Field({}, repr=False)
     """your own commands by name, each a list of arguments, for `When the command "deploy" is run`"""
+    clients: dict[ClientName, Client] = Field({}, repr=False)
+    """your own programs as traffic, each under a name of your choice, for `holdfast watch` and for `Given the client
+    "checkout" is run again and again`"""
     watch: WatchLimits = Field(WatchLimits(), repr=False)
     """the limits of `holdfast watch`"""
     jobs: int = Field(default=2, ge=1)
@@ -222,7 +226,7 @@ class Profile(_Stores):
     """the maximum requests or writes per second of each traffic stream, at least 0.1. A low value slows scenarios
     down"""
     most_journeys: int = Field(default=12000, ge=600)
-    """how often a scenario may repeat a journey that writes, at least 600. A scenario that needs more is
+    """how often a scenario may repeat a journey or a client that writes, at least 600. A scenario that needs more is
     inconclusive"""
     own: dict[str, Any] = {}
     """the settings of an example system or a system plugin that `promises` lists"""
@@ -282,10 +286,25 @@ class Profile(_Stores):
             hosts = {store.name for store in self.external_stores.values()}
             if key == "test_data":
                 hosts.update(site.hostname for site in self.web.values())
+                hosts.update(self.clients)
             if unknown := [host for host in getattr(self.allow, key) if host not in hosts and "/" not in host]:
                 known = ", ".join(sorted(hosts)) or "none"
                 owner = "no website has the host, and no store" if key == "test_data" else "no store"
                 raise ValueError(f"allow.{key}: {owner} has the `external.host` {unknown[0]}; the profile has {known}")
+        return self
+
+    @model_validator(mode="after")
+    def _resolve_clients(self) -> Profile:
+        """Require each client to have a name of its own, and each website's `client` to exist."""
+        hosts = [store.name for store in self.external_stores.values()] + [site.hostname for site in self.web.values()]
+        if shared := self.clients.keys() & {*self.web, *self.stores, *self.workloads, *hosts}:
+            raise ValueError(f"clients: {min(shared)} also names another entry or a host; give the client another name")
+        for name, site in self.web.items():
+            if site.client and site.client not in self.clients:
+                known = ", ".join(self.clients) or "none"
+                raise ValueError(f"web.{name}.client: no client is named {site.client}; the profile has {known}")
+            if site.client:
+                site._client_is_read_back = bool(self.clients[site.client].confirmed_by)
         return self
 
     @model_validator(mode="after")

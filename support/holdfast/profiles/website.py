@@ -136,6 +136,8 @@ class Web(Section):
     """what customers can do, each named as it is written in a step, such as `buys {pieces} ring(s)`"""
     journey: Journey | None = None
     """the actions that the shipped scenarios use as traffic, to test for lost writes and store failures"""
+    client: str = ""
+    """the one of the profile's `clients` that the shipped scenarios use in place of a journey"""
     background: Background | None = None
     """its background jobs and their workers"""
     uses: list[str] = []
@@ -148,6 +150,7 @@ class Web(Section):
     """the names of the workloads that serve the website, in order from the Ingress to the application"""
 
     _login: str = PrivateAttr("")
+    _client_is_read_back: bool = PrivateAttr(False)  # set by the profile
 
     @model_validator(mode="wrap")
     @classmethod
@@ -227,6 +230,8 @@ class Web(Section):
     def _validate_actions(self) -> Web:
         if self.write and self.journey:
             raise ValueError("write is the short form of a journey: keep one of the two")
+        if self.client and (self.write or self.journey):
+            raise ValueError("`client` takes the place of `journey` and `write`: keep one of them")
         journey = [*self.journey.first, *self.journey.again] if self.journey else []
         if errors := sentences.mistakes(self.actions, journey):
             raise ValueError("; ".join(errors))
@@ -243,9 +248,9 @@ class Web(Section):
 
     @property
     def has_write(self) -> bool:
-        """Whether the journey repeats a write that can be read back."""
+        """Whether the journey or the client repeats a write that can be read back."""
         if not (default := self.default_journey):
-            return False
+            return self._client_is_read_back
         actions, journey = default
         return any(action.confirmed_by for action in _actions_in(journey.again, actions))
 

@@ -15,6 +15,7 @@ from holdfast.base import interrupts
 from holdfast.base.errors import ExitCode, ExplainedError, Refusal, Skipped, Unknown
 from holdfast.base.explanation import Explanation
 from holdfast.base.paths import workspace_dir
+from holdfast.facts.command_secrets import secrets_in_arguments
 from holdfast.facts.commands import record_file
 from holdfast.facts.folders import results_dir
 from holdfast.facts.redaction import mask_secrets
@@ -31,7 +32,7 @@ from holdfast.scenario.world import World
 from holdfast.watch.change import POLL_INTERVAL_S, ChangeResult, TeamChange, measure_change
 from holdfast.watch.command import CommandSpec, TeamCommand
 from holdfast.watch.judging import find_long_pause
-from holdfast.watch.masking import CommandMasker, secrets_in_arguments
+from holdfast.watch.masking import CommandMasker
 from holdfast.watch.output import Show
 
 _OWN_COMMAND = Means("the profile's command (not reverted)")

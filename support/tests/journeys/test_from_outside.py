@@ -4,6 +4,7 @@ import errno
 import json
 import os
 import signal
+import socket
 import subprocess
 import sys
 import threading
@@ -214,6 +215,8 @@ def test_a_process_that_has_died_leaves_no_verdict(both):
         ((2, 12), "timed out", True),
         ((2, 4), "timed out", False),
         ((0, 0), "[Errno -3] Temporary failure in name resolution", True),
+        ((0, 0), f"[Errno {socket.EAI_NONAME}] Name or service not known", False),
+        ((2, 12), f"[Errno {socket.EAI_NONAME}] Name or service not known", True),
         ((0, 0), f"[Errno {errno.ENETUNREACH}] Network is unreachable", True),
         ((0, 0), f"[Errno {errno.ENETUNREACH}] for IPv6, [Errno {errno.ECONNREFUSED}] for IPv4", False),
     ],

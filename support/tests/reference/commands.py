@@ -95,6 +95,7 @@ VARIABLES = {
     "HOLDFAST_PROFILE": "The profiles under test, separated by commas. It is the same as `--profile`.",
     "HOLDFAST_KUBECONFIG": "The kubeconfig file. It is the same as `--kubeconfig`.",
     "HOLDFAST_CONTEXT": "The kubeconfig context. It is the same as `--context`.",
+    "HOLDFAST_ID": "holdfast sets it for each run of one of the profile's `clients`, to the id of that run.",
     "KUBECONFIG": "Your usual kubeconfig. See [Choose the cluster](../set-up.md#choose-the-cluster).",
     "HOLDFAST_PLATFORM": "The kind of cluster. `kind`, `k3d` and `embedded` choose one that holdfast creates. "
     "`existing` never chooses one of those. `auto` means the one that holdfast has created, else `kind` if a Docker "

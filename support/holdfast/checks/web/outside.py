@@ -83,11 +83,11 @@ def start_with_outside_traffic(system: Installation, begin: Callable[[float], Tr
             traffic.run.stop(0.0)
         raise
     traffic.running_probes.main_run = traffic.run
-    _add_outside_group(traffic, shares_rate_limit=shares_rate_limit)
+    _add_outside_group(traffic, system.platform.noun, shares_rate_limit=shares_rate_limit)
     return traffic
 
 
-def _add_outside_group(traffic: Traffic, *, shares_rate_limit: bool) -> None:
+def _add_outside_group(traffic: Traffic, place: str, *, shares_rate_limit: bool) -> None:
     """Have the requests from outside judged as a group of their own, and enlarge the samples by that group's share."""
     spec = traffic.specification
     inside = spec.groups or {traffic.leading: "inside"}
@@ -97,8 +97,8 @@ def _add_outside_group(traffic: Traffic, *, shares_rate_limit: bool) -> None:
             min_requests_in_release=spec.min_requests_in_release + spec.min_requests_in_release // len(inside),
             min_requests_since_fault=spec.min_requests_since_fault + spec.min_requests_since_fault // len(inside),
         )
-    titles = {name: f"{title} from inside the cluster" for name, title in spec.titles.items()}
-    titles[OUTSIDE] = "looks at pages from outside the cluster"
+    titles = {name: f"{title} from inside {place}" for name, title in spec.titles.items()}
+    titles[OUTSIDE] = f"looks at pages from outside {place}"
     traffic.specification = replace(
         spec, peer_probes=[*spec.peer_probes, OUTSIDE], groups={**inside, OUTSIDE: OUTSIDE}, titles=titles
     )

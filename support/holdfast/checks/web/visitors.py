@@ -16,10 +16,12 @@ from holdfast.checks.web.observer_blocked import require_observer_not_blocked
 from holdfast.checks.web.pages import BROWSER_HEADERS, expected_text, open_page, page_headers, page_problem
 from holdfast.checks.web.site import SiteInstallation
 from holdfast.journeys import repeated
+from holdfast.journeys.client import traffic as client_traffic
 from holdfast.journeys.customer import describe_website
 from holdfast.observer.agent.failure import NetworkFailure
 from holdfast.observer.agent_client import http_answer
 from holdfast.observer.plan import MAX_PROBE_RUN_S, HttpProbe, ProbePlan, Spec
+from holdfast.scenario.guards.safety import require_free_space_in_stores
 from holdfast.scenario.platform.installation import RESPONSE_TIMEOUT_S
 from holdfast.scenario.traffic import THROUGH, Traffic
 from holdfast.scenario.traffic.spec import TrafficSpec
@@ -145,8 +147,12 @@ def _start_slow_page_requests(system: SiteInstallation, rate: float) -> PageTraf
 
 
 def _start_usual_traffic(system: SiteInstallation, rate: float, timeout_s: float = 0.0) -> Traffic:
-    """Start repeating the profile's journey, or requesting its page if it has no journey."""
+    """Start repeating the website's client or journey, or requesting its page if it has neither."""
     site = system.profile.site
+    if site.client:
+        if not system.profile.clients[site.client].read_only:
+            require_free_space_in_stores(system)
+        return client_traffic.start(system, site.client, rate, timeout_s)
     if not (usual := site.default_journey):
         return _start_page_requests(system, rate, timeout_s=timeout_s)
     require_observer_not_blocked(system, [open_page(system.website, site)])

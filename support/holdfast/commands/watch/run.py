@@ -122,7 +122,7 @@ class Watch:
         for name, profile in self._profiles.items():
             self._limits[name] = profile.watch.model_copy(update=request.limits).with_defaults()
             if not plan.plan_traffic({name: profile}):
-                remedy = " ".join(["Add a website or a store.", *plan.describe_omissions(profile)])
+                remedy = " ".join(["Add a website, a store or a client.", *plan.describe_omissions(profile)])
                 raise Refusal(f"The profile {name} has no traffic to measure.", remedy, ExitCode.USAGE)
         self._spec = _command_spec(request, self._profiles)
         if self._spec and (reason := self._spec.why_not_runnable()):

@@ -55,7 +55,7 @@ class RemotePlatform(Platform):
         for profile in self._profiles.values():
             addresses += [site.url for site in profile.web.values()]
             addresses += [str(store.external) for store in profile.external_stores.values()]
-        return ", ".join(dict.fromkeys(addresses)) or "no address"
+        return ", ".join(dict.fromkeys(addresses)) or "the addresses in its commands"
 
     def instances(self, profile: Profile) -> InstanceReader:
         return _NoInstances(profile)
