@@ -96,8 +96,6 @@ class ComposeSection(Section):
 
     project: str = Field(pattern=r"^[a-z0-9][a-z0-9_-]*$")
     """the project's name, as `docker compose ls` lists it"""
-    files: list[str] = []
-    """the project's Compose files. By default, those with which it was started"""
     fault_label: str = _FAULT_LABEL
     """the label that a service must have before faults are injected there"""
 

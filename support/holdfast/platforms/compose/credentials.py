@@ -13,7 +13,7 @@ from holdfast.base.errors import Unknown
 from holdfast.base.explanation import Explanation
 from holdfast.facts.redaction import is_credential_name
 from holdfast.facts.stored_secrets import HARMLESS_VALUES, secrets_in_text
-from holdfast.platforms.compose.docker import NoSuchObject
+from holdfast.platforms.compose.docker import DockerError, NoSuchObject
 from holdfast.platforms.compose.project import Container, Project
 
 _SECRETS_FOLDER = "/run/secrets"
@@ -50,10 +50,11 @@ def stored_values(project: Project) -> dict[str, str]:
     for container in {container.service: container for container in project.containers()}.values():
         for name, value in container.environment.items():
             if name.endswith("_FILE") and is_credential_name(variable := name.removesuffix("_FILE")):
-                values[f"{container.service}/{variable}"] = read_file(project, container, value) or ""
+                if content := value and read_file(project, container, value):  # else the variable itself may be set
+                    values[f"{container.service}/{variable}"] = content
             else:
                 values[f"{container.service}/{name}"] = value
-        for path in _secret_files(container):
+        for path in _secret_files(project, container):
             name = posixpath.basename(path)
             suffix = "" if re.search(r"(?i)(user|name|db|database)$", name) else ".secret"  # it marks a credential
             values[f"{container.service}/{name}{suffix}"] = read_file(project, container, path) or ""
@@ -116,6 +117,13 @@ def _option(project: Project, container: Container, name: str) -> str | None:
     return None
 
 
-def _secret_files(container: Container) -> list[str]:
-    paths = [str(mount["Destination"]) for mount in container.mounts]
-    return [path for path in paths if path.startswith(f"{_SECRETS_FOLDER}/")]
+def _secret_files(project: Project, container: Container) -> list[str]:
+    """Return the paths of a container's secrets. Compose mounts one from a file, but copies in one from a variable."""
+    paths = {str(mount["Destination"]) for mount in container.mounts}
+    if container.status == "running":
+        with contextlib.suppress(DockerError):  # most have no such folder
+            content = project.docker.download(f"containers/{container.id}/archive", path=_SECRETS_FOLDER)
+            with tarfile.open(fileobj=io.BytesIO(content)) as archive:
+                parent = posixpath.dirname(_SECRETS_FOLDER)
+                paths.update(posixpath.join(parent, member.name) for member in archive if member.isfile())
+    return sorted(path for path in paths if path.startswith(f"{_SECRETS_FOLDER}/"))

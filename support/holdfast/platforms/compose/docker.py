@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import json
 import os
+import re
 import socket
 import subprocess
 import threading
@@ -21,6 +22,7 @@ from holdfast.programs.commands import CommandFailed, run
 
 _COMMAND_S = 60.0
 _NOT_INSTALLED = 127
+_MISSING = re.compile(r"(?i)no such (container|image|network|volume|object)")  # not: no such file, no such host
 
 
 class DockerError(ApiError):
@@ -57,7 +59,7 @@ class Docker:
             raise DockerUnreachable(f"`docker {arguments[0]}` failed: {failed.output}") from None
         if check and result.returncode:  # the other arguments may hold a secret
             message = " ".join(result.stderr.split()) or f"exit code {result.returncode}"
-            error = NoSuchObject if "no such " in message.lower() else DockerError
+            error = NoSuchObject if _MISSING.search(message) else DockerError
             raise error(f"`docker {arguments[0]}` failed: {message}")
         return result
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import ipaddress
 from collections.abc import Collection, Iterable
 
 from holdfast.base.errors import unsafe_target
@@ -37,7 +38,9 @@ def address_of(project: Project, container: Container) -> str:
 
 def _host_address(project: Project) -> str:
     """Return the address of Docker's host on the default bridge, which is what `host-gateway` stands for."""
-    return str(project.network(DEFAULT_BRIDGE)["IPAM"]["Config"][0]["Gateway"])
+    pool = project.network(DEFAULT_BRIDGE)["IPAM"]["Config"][0]
+    # A daemon that has just created the bridge, as on a fresh CI machine, may not list its gateway.
+    return str(pool.get("Gateway") or ipaddress.ip_network(pool["Subnet"], strict=False)[1])
 
 
 def host_name(project: Project, service: str) -> str:

@@ -41,7 +41,6 @@ runpy.run_module("observer_agent.stdio", run_name="__main__")
 """
 _CONFINED = (
     *("--read-only", "--tmpfs=/tmp:mode=1777", "--cap-drop=ALL", "--security-opt=no-new-privileges"),
-    "--cpu-shares=4096",  # it must not be late when the services are busy
     "--log-driver=none",  # its responses may hold credentials
     "--cpu-shares=16384",  # it needs little CPU, but at once: a request that starts late makes a result inconclusive
     "--dns-search=.",  # the name of a stopped service must not be completed to another machine's

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Collection, Mapping, Sequence, Set
 from datetime import UTC, datetime, timedelta
 from functools import cached_property
+from urllib.parse import urlsplit
 
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.limits import Limits
@@ -21,7 +22,9 @@ from holdfast.platforms.base import ConfigSnapshot, Platform
 from holdfast.platforms.compose import credentials, networks
 from holdfast.platforms.compose.diagnostics import collect_diagnostics
 from holdfast.platforms.compose.docker import Docker, DockerError
+from holdfast.platforms.compose.faults.attached import OBSERVER_ROLE, running_for
 from holdfast.platforms.compose.faults.builder import ComposeFaults
+from holdfast.platforms.compose.faults.halt import require_nothing_left_stopped
 from holdfast.platforms.compose.faults.load import build_vegeta
 from holdfast.platforms.compose.faults.session import open_session
 from holdfast.platforms.compose.instances import ServiceInstances
@@ -165,6 +168,8 @@ class ComposePlatform(Platform):
 
     def prepare(self, profile: Profile, scenarios: Sequence[Set[str]]) -> Profile:
         del scenarios
+        _reject_loopback_websites(profile)
+        require_nothing_left_stopped(self.project)
         self._require_running(profile)
         networks.networks_to_join(self.project, _services_of(profile))
         mask_credentials(credentials.stored_values(self.project))
@@ -184,6 +189,10 @@ class ComposePlatform(Platform):
             problem = f'None of the profile\'s services is running in the Compose project "{name}".'
             remedy = f"Start them, or correct `service`; these are running: {', '.join(sorted(running))}."
             raise Refusal(problem, remedy, ExitCode.NO_PLATFORM)
+
+    def live_runs(self, profile: Profile, run: str) -> set[str]:
+        """Include the runs of other users and CI jobs on the same daemon, which this machine's records do not show."""
+        return super().live_runs(profile, run) | set(running_for(self.project, OBSERVER_ROLE).values())
 
     def begin_run(self, profiles: Mapping[str, Profile], scenarios: Sequence[Set[str]], run: str) -> None:
         del profiles, run
@@ -224,6 +233,16 @@ class ComposePlatform(Platform):
         if self._agent:
             self._agent.close()
             self._agent = None
+
+
+def _reject_loopback_websites(profile: Profile) -> None:
+    """Raise Refusal if the observer would look for a website in its own container, and so report it as down."""
+    for name, site in profile.web.items():
+        host = urlsplit(f"//{site.connect_address or site.host}").hostname
+        if host in ("localhost", "127.0.0.1", "::1"):
+            problem = f'The requests to the website "{name}" come from a container, where {host} is not your machine.'
+            remedy = "Set its `address` to the service and the port in its container, such as web:8000."
+            raise Refusal(problem, remedy, ExitCode.USAGE)
 
 
 def _services_of(profile: Profile) -> set[str]:

@@ -17,6 +17,7 @@ CONFIG_LABEL = "com.docker.compose.config-hash"
 # `docker compose run` makes one-off containers. An image that Compose has built has the two labels above, and passes
 # them on to any container of it, but it lacks this one.
 _REPLICA = "com.docker.compose.oneoff=False"
+_IN_MEMORY = ("tmpfs", "ramfs")
 
 
 @dataclass(frozen=True, slots=True, repr=False)
@@ -149,7 +150,7 @@ class Project:
     def is_in_memory(self, mount: Mapping[str, Any]) -> bool:
         """Return whether one of a container's `mounts` is a tmpfs, which a named volume can be too."""
         if mount["Type"] == "volume":
-            return (self.docker.get(f"volumes/{mount['Name']}").get("Options") or {}).get("type") == "tmpfs"
+            return (self.docker.get(f"volumes/{mount['Name']}").get("Options") or {}).get("type") in _IN_MEMORY
         return bool(mount["Type"] == "tmpfs")
 
     def follow_health(self) -> None:

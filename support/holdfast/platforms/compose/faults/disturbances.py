@@ -23,7 +23,7 @@ from holdfast.faults.spec import FaultSpec
 from holdfast.kube import Json
 from holdfast.platforms.compose.faults.attached import Owner
 from holdfast.platforms.compose.faults.base import HelperFault, has_ended_since, in_parallel
-from holdfast.platforms.compose.faults.helper import Helper
+from holdfast.platforms.compose.faults.helper import Helper, apparmor_options
 from holdfast.platforms.compose.project import Container, Project
 
 _EXPIRY_MARGIN_S = 0.5  # after the helpers' own timers have expired
@@ -104,7 +104,7 @@ class ContainersHung(_Disturbance):
     def helper_for(self, project: Project, container: Container) -> Helper:
         plan = {"effect": "freeze", "target": container.name, "seconds": self.seconds, "container": container.id}
         options = ["--network=none", f"--pid=container:{container.id}", "--cgroupns=host", "--cap-add=SYS_PTRACE"]
-        return Helper(project, plan, options)
+        return Helper(project, plan, [*options, *apparmor_options(container)])
 
 
 @dataclass

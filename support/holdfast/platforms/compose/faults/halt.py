@@ -5,8 +5,10 @@ from __future__ import annotations
 import contextlib
 from collections.abc import Mapping
 
+from holdfast.base.errors import ExitCode, Refusal
+from holdfast.faults.intents import ByDocker
 from holdfast.platforms.compose.docker import DockerError, NoSuchObject
-from holdfast.platforms.compose.faults import records
+from holdfast.platforms.compose.faults import records, reverting
 from holdfast.platforms.compose.faults.attached import OBSERVER_ROLE, running_for
 from holdfast.platforms.compose.faults.lease import LEASE_ROLE
 from holdfast.platforms.compose.project import Project
@@ -37,6 +39,20 @@ def _stop_runs(project: Project, run_by_container: Mapping[str, str]) -> list[st
         with contextlib.suppress(NoSuchObject):
             project.docker.run("stop", "-t", "2", name)
     return [f"run {run} will stop, if it is still running" for run in run_by_container.values()]
+
+
+def require_nothing_left_stopped(project: Project) -> None:
+    """Raise Refusal if a run has died with its janitor and left a container stopped, which would break a promise."""
+    recorded = records.read_all(project)
+    leases = running_for(project, LEASE_ROLE)
+    for record in recorded:
+        for step in record.intent.remedies:
+            if record.lease in leases or not (isinstance(step, ByDocker) and step.action == reverting.START):
+                continue
+            container = reverting.find_container(project, step.container)
+            if container and container.status == "exited":
+                problem = f"The run {record.intent.run} has died, and left {container.name} stopped."
+                raise Refusal(problem, "Start it again with `holdfast halt`.", ExitCode.CONFLICT)
 
 
 def describe_runs(project: Project) -> list[str]:

@@ -15,12 +15,13 @@ from holdfast.faults.node_agent.program.agent import ARMED, IMPOSSIBLE
 from holdfast.faults.proof import FaultFailed
 from holdfast.kube import Json
 from holdfast.platforms.compose.faults.attached import AttachedContainer, Owner, new_name
-from holdfast.platforms.compose.project import Project
+from holdfast.platforms.compose.project import Container, Project
 
 HELPER_ROLE = "fault"
 END_HELPER = "end-helper"
 _START_S = 60.0
 _REQUEST_S = 20.0
+_DEFAULT_APPARMOR = "docker-default"
 _HOME = "/run/agent"
 _OPTIONS = ("--user=0", f"--tmpfs={_HOME}", f"--workdir={_HOME}")
 _LOADER = """
@@ -74,9 +75,19 @@ class Helper:
                 self._container.close()
 
 
+def apparmor_options(target: Container) -> list[str]:
+    """Return the options with which a helper may signal and trace the target's processes.
+
+    Docker's default AppArmor profile allows that only among processes with that same profile.
+    """
+    has_default_profile = (target.details.get("AppArmorProfile") or _DEFAULT_APPARMOR) == _DEFAULT_APPARMOR
+    return [] if has_default_profile else ["--security-opt=apparmor=unconfined"]
+
+
 def _reason_in(line: str) -> str:
     """Return why the node agent's effect is impossible, without its words for Kubernetes."""
-    return line.removeprefix(IMPOSSIBLE).replace("its node", "Docker's host")
+    reason = line.removeprefix(IMPOSSIBLE).replace("its node", "Docker's host")
+    return reason.replace("neither DNS nor the API server", "no other container")
 
 
 @cache

@@ -16,7 +16,7 @@ from holdfast.findings.finding import Finding
 from holdfast.platforms.compose.faults import reverting
 from holdfast.platforms.compose.faults.attached import Owner
 from holdfast.platforms.compose.faults.base import ContainerFault, HelperFault, has_ended_since, in_parallel
-from holdfast.platforms.compose.faults.helper import Helper
+from holdfast.platforms.compose.faults.helper import Helper, apparmor_options
 from holdfast.platforms.compose.project import Container, Project
 
 _PROOF_S = 30.0  # for which a helper still answers after a crash
@@ -47,7 +47,7 @@ class ContainersCrashed(HelperFault):
             "main_pid": container.details["State"]["Pid"],
         }
         options = ["--network=none", "--pid=host", "--userns=host", "--cgroupns=host", "--cap-add=KILL"]
-        return Helper(project, plan, options)
+        return Helper(project, plan, [*options, *apparmor_options(container)])
 
     def remedies(self) -> Sequence[Remedy]:
         return [ByItself("its restart policy starts it again")]
@@ -79,7 +79,7 @@ class ContainersRestarted(ContainerFault):
     ends_processes = True
 
     def remedies(self) -> Sequence[Remedy]:
-        return [ByItself("the daemon completes a restart even if its client dies")]
+        return [ByItself("the daemon completes a restart even if its client dies")]  # since Docker 24.0.7
 
     def inject(self, owner: Owner) -> None:
         _run_for_each(owner.project, "restart", self.containers)

@@ -115,11 +115,7 @@ class ContainerDataLocator:
         """Return each mount point of a container, and whether it is a tmpfs."""
         mounts = {_SHARED_MEMORY: True}
         for mount in container.mounts:
-            is_tmpfs = mount["Type"] == "tmpfs"
-            if mount["Type"] == "volume":
-                options = self.project.docker.get(f"volumes/{mount['Name']}").get("Options") or {}
-                is_tmpfs = options.get("type") in ("tmpfs", "ramfs")
-            mounts[mount["Destination"]] = is_tmpfs
+            mounts[mount["Destination"]] = self.project.is_in_memory(mount)
         return mounts | dict.fromkeys(container.details["HostConfig"].get("Tmpfs") or (), True)
 
     def _search(self, container: Container, tmpfs: Sequence[str]) -> list[str]:
