@@ -106,6 +106,16 @@ def assert_downtime(world: World, limit: float | None) -> None:
             raise Unknown(explain(outage).with_note("Note", "The limit lies between the bounds of the measurement."))
     _require_evidence(world, statistics, tolerated_gap_s=limit)
     _require_no_long_pause(world, limit)
+    _require_resolution(traffic.stop(), limit)
+
+
+def _require_resolution(journal: Journal, limit: float) -> None:
+    """Raise Unknown if an outage that breaks the limit fits between two requests, as it may with a slow client."""
+    interval_s = 1 / max(journal.planned_rates.values())
+    if interval_s > max(limit, _TOLERATED_PAUSE_S):
+        headline = f"Requests were {interval_s:.1f} s apart, so an outage of over {limit:g} s may have been missed."
+        remedy = "Allow more requests, with `most_per_second` or a client's `at_once`, or raise the limit on downtime."
+        raise Unknown(Explanation(headline, remedies=[remedy]))
 
 
 def _with_limit(outage: PublishedOutage, limit: float | None) -> PublishedOutage:
