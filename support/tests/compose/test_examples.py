@@ -60,7 +60,8 @@ def test_the_store_passes_its_smoke_test_and_survives_a_stopped_service(run):
     smoke = run("behave", "--tags", "@smoke")
     assert re.search(r"[1-9]\d* scenarios passed, 0 failed", smoke), smoke
     assert "Skipped HD-" not in smoke
-    assert "1 scenario passed" in run("holdfast", "test", "--no-report", "--tags", "@HD-341 and @HD-124")
+    stopped = run("holdfast", "test", "--no-report", "--name", "names the price service while it is stopped")
+    assert "1 scenario passed" in stopped
 
 
 def test_down_removes_only_what_was_started_from_its_state_folder(run, tmp_path):

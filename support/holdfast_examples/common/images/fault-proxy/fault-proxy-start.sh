@@ -12,7 +12,8 @@ awk 'NF {print $1, "none"}' <<<"$ROUTES" >"$FAULT_PROXY_MAP"
 while read -r name kind port target; do
   [[ -n $name ]] || continue
   if [[ -n ${FAULT_PROXY_DNS:-} ]]; then
-    server="server-template $name 4 $target resolvers dns init-addr none check inter 500ms rise 1 fall 1"
+    checks="check inter 1s fastinter 250ms downinter 250ms rise 1 fall 3" # on a busy host, one check may time out
+    server="server-template $name 4 $target resolvers dns init-addr none $checks"
   else
     until getent ahosts "${target%:*}" >/dev/null; do sleep 0.5; done # wait until the name resolves
     server="server $name $target"
