@@ -16,6 +16,7 @@ from holdfast.faults.effects import Effects
 from holdfast.faults.means import effects_of
 from holdfast.findings.finding import Finding, Rule, Stops
 from holdfast.kube.data_mounts import LOG_OR_CACHE_FOLDER, is_scratch_folder, may_hold_data
+from holdfast.observer.clients.sql import SqlError
 from holdfast.platforms.compose.docker import DockerError
 from holdfast.platforms.compose.faults.builder import containers_of
 from holdfast.platforms.compose.project import Container, Project
@@ -87,7 +88,7 @@ class ContainerDataLocator:
         locator = ContainerDataLocator(self.project, store.system.profile)  # which may call the store by another name
         folders: list[str] = []
         for pod in store.ready_pods()[:1]:
-            with contextlib.suppress(Unknown):
+            with contextlib.suppress(Unknown, SqlError):  # the account may lack the privilege; then search
                 folders = store.data_folders(pod)
         paths = locator._data_on_tmpfs(store.name, folders)
         return [STORE_ON_TMPFS.found(_describe(store.name, path)) for path in paths]
