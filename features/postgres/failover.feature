@@ -38,7 +38,7 @@ Feature: Automatic failover of a database
       And the data that the database has confirmed is still there
       And there was never more than one primary database
 
-    @PG-103 @PG-104 @PG-105 @disruptive @id.470
+    @PG-119 @on-request @disruptive @id.470
     Scenario: A replica takes over while the primary database is stopped
       After a crash, the primary may simply come back. This one stays down until a replica has taken over.
 
