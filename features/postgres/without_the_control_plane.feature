@@ -1,4 +1,4 @@
-@failover @on-request @needs.postgres.failover @needs.kubernetes
+@failover @on-request @needs.postgres.failover
 Feature: A database that cannot reach Kubernetes
 
   The Kubernetes API manages the cluster, and is sometimes down or overloaded. Running pods
