@@ -375,7 +375,7 @@ class Guards:
         if blast_radius.nodes and not self.destructive:
             raise unsafe_target(
                 f"The profile does not allow node faults ({', '.join(blast_radius.nodes)}).",
-                "To allow them on a test cluster, remove lacks.destructive from the profile.",
+                "To allow them on a test system, remove lacks.destructive from the profile.",
             )
         if blast_radius.target and not (blast_radius.nodes or blast_radius.pods or self.destructive):
             raise unsafe_target(

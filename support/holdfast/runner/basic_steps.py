@@ -50,7 +50,7 @@ def _why_part_is_unfit(values: Mapping[str, Any], profile: Profile) -> str:
         return "needs the website's pods. Add `workloads` to the website in the profile."
     stores = [store for name, store in profile.stores.items() if part in (name, store.noun)]
     if stores and part not in profile.entries and not any(store.has_pods for store in stores):
-        return f'counts pods, but the {part} runs outside the cluster. Write "the {part} is healthy".'
+        return f'counts pods, but the {part} is an external store. Write "the {part} is healthy".'
     return ""
 
 

@@ -287,7 +287,7 @@ def _external_endpoints(system: InstallationView, store: External) -> list[Endpo
     for _ in range(_DNS_LOOKUPS):
         resolved.update((address, store.port) for address in system.observer.ask_dns(store.host))
     if not resolved:
-        raise Unknown(f"the name {store.host} does not resolve in the cluster, so nothing can be cut off from it")
+        raise Unknown(f"the name {store.host} does not resolve for the observer, so nothing can be cut off from it")
 
     aliases = system.platform.faults.network.aliases(system.profile, resolved)
     return [*sorted(resolved), *sorted(aliases - resolved)]

@@ -149,7 +149,8 @@ class Access:
         the pods did respond on another one.
         """
         if state == "cut":
-            return _Obstacle("closes the connection", f"{self.plain} {_MESH_REMEDY}".strip())
+            mesh_remedy = "" if self.workload.entry.is_compose_service else _MESH_REMEDY
+            return _Obstacle("closes the connection", f"{self.plain} {mesh_remedy}".strip())
         if state == "dropped" and (all_failed or self._node_responds(pod.node)):
             source = "the observer" if self.workload.entry.is_compose_service else f"the namespace {NAMESPACE}"
             return _Obstacle(f"cannot be reached from {source}", self._policy_remedy(pod))

@@ -68,7 +68,7 @@ def require_hosts_in_cluster(workload: Workload, tls: ClientTls | None, hosts: I
 
     for host in hosts:
         if not (is_inside(host) or all(map(is_inside, system.observer.ask_dns(host)))):
-            headline = f"{workload.name} advertises {host}, which is outside the cluster, so no password was sent there"
+            headline = f"{workload.name} advertises {host}, which is outside the system, so no password was sent there"
             remedy = (
                 "Use a port that advertises the names of its pods. To send the password to that host, "
                 "set `tls: {verify: false}`, or `tls: false` if it has no TLS."

@@ -305,14 +305,14 @@ def outside_store_of(world: World, noun: str) -> OutsideStore:
     """Return the external store that a word such as "database" refers to. Raise Skipped if it runs in the cluster."""
     store = find_any_store(world.installation, noun)
     if not isinstance(store, OutsideStore):
-        raise Skipped(f"this applies only to external stores, and the {noun} runs in the cluster")
+        raise Skipped(f"this applies only to external stores, and the {noun} is not one")
     return store
 
 
 def require_primary_at_address(store: Store) -> None:
     """Raise Broken unless every new connection to the store's address reaches the same primary."""
     if not isinstance(store, OutsideStore):
-        raise Skipped(f"this applies only to external stores, and the {store.entry.noun} runs in the cluster")
+        raise Skipped(f"this applies only to external stores, and the {store.entry.noun} is not one")
     one_primary: ComplaintMatcher[list[str]] = without_complaints("one primary on every new connection", list)
     reason = f"The address of the {store.entry.noun} does not point to a single server that accepts writes"
     # No polling: a name that alternates between servers would sooner or later look steady.
