@@ -24,9 +24,10 @@ class ServiceDefinition:
     env_files: Sequence[str]
     config_hash: str
     replicas: int
+    is_whole_project: bool = False  # if so, the project has no container while the service is being recreated
 
     @classmethod
-    def of(cls, containers: Sequence[Container]) -> ServiceDefinition:
+    def of(cls, project: Project, containers: Sequence[Container]) -> ServiceDefinition:
         """Read the definition from the labels of all the containers of one service."""
         first = containers[0]
 
@@ -35,7 +36,9 @@ class ServiceDefinition:
 
         directory = first.labels.get(f"{PROJECT_LABEL}.working_dir", "")
         files, env_files = paths("config_files"), paths("environment_file")
-        return cls(first.service, directory, files, env_files, first.labels[CONFIG_LABEL], len(containers))
+        is_whole_project = all(container.service == first.service for container in project.containers())
+        config_hash = first.labels[CONFIG_LABEL]
+        return cls(first.service, directory, files, env_files, config_hash, len(containers), is_whole_project)
 
     @property
     def remedy(self) -> ByDocker:
@@ -92,7 +95,8 @@ class ServiceDefinition:
 def restore(project: Project, step: ByDocker) -> str:
     """Carry out the revert step of a definition, unless the service has it or the project is gone."""
     definition = ServiceDefinition(**step.arguments)
-    if not project.containers() or definition.is_running(project):
+    is_project_gone = not project.containers() and not definition.is_whole_project
+    if is_project_gone or definition.is_running(project):
         return ""
     definition.require_unchanged(project)
     definition.recreate(project, {})

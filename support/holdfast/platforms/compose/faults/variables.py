@@ -50,7 +50,7 @@ class VariablesChanged(ContainerFault):
     def precheck(self, owner: Owner) -> str:
         """Raise Refusal unless Compose would recreate the service exactly as it is."""
         state = super().precheck(owner)
-        self._project, self._definition = owner.project, ServiceDefinition.of(self.containers)
+        self._project, self._definition = owner.project, ServiceDefinition.of(owner.project, self.containers)
         first = self.containers[0]
         try:
             self._definition.require_unchanged(owner.project)
