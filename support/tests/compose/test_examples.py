@@ -18,9 +18,9 @@ from holdfast.platforms.compose.faults.attached import Owner
 from holdfast.platforms.compose.faults.variables import VariablesChanged
 from holdfast.platforms.compose.project import Project
 from support.tests.compose.projects import docker
+from support.tests.compose.slow import WHOLE
 
 PROJECT_LABEL = "label=com.docker.compose.project=examples-hello-dd"
-WHOLE = pytest.mark.whole(part="compose-examples")
 
 
 @pytest.fixture(scope="module")

@@ -8,7 +8,10 @@ import pytest
 import yaml
 
 from support.tests.compose import projects
+from support.tests.compose.slow import WHOLE
 from support.tests.stores.lab import free_port
+
+pytestmark = WHOLE
 
 # Stands in for a load balancer: only requests to the published port pass it.
 EDGE = """

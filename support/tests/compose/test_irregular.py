@@ -4,6 +4,7 @@ import pytest
 import yaml
 
 from support.tests.compose import projects
+from support.tests.compose.slow import WHOLE
 from support.tests.compose.workspaces import Workspace
 
 
@@ -25,6 +26,7 @@ def test_it_is_drafted_and_reached(project, tmp_path):
     assert "has not opted in to faults" in output
 
 
+@WHOLE
 def test_a_database_on_a_tmpfs_breaks_its_promise(project, tmp_path):
     output = Workspace.drafted(tmp_path, project).run("test", "--tags=@PG-109", code=1)
     assert "data is not on a persistent volume" in output

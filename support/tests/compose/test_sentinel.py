@@ -3,6 +3,7 @@
 import pytest
 
 from support.tests.compose import projects
+from support.tests.compose.slow import WHOLE
 from support.tests.compose.workspaces import Workspace
 
 
@@ -12,5 +13,6 @@ def project(docker_host):
         yield running
 
 
+@WHOLE
 def test_servers_and_sentinels_agree_on_the_primary(project, tmp_path):
     Workspace.drafted(tmp_path, project).run("test", "--tags=@RD-101")

@@ -5,6 +5,7 @@ import time
 import pytest
 
 from holdfast.base.errors import ExitCode
+from support.tests.compose.slow import WHOLE
 from support.tests.compose.workspaces import Workspace
 
 
@@ -34,6 +35,7 @@ def test_the_smoke_test_passes_without_a_published_port(workspace):
     assert workspace.own_containers() == []
 
 
+@WHOLE
 def test_a_watch_measures_a_release_that_replaces_every_container_at_once(workspace):
     release = ["sh", "-c", '"$@" stop web && sleep 3 && "$@" up --detach --wait web', "sh", *workspace.project.command]
     output = workspace.run("watch", "--max-downtime=1s", "--", *release, code=ExitCode.PROMISE_BROKEN)

@@ -100,6 +100,15 @@ class Container:
         return self.details["NetworkSettings"].get("Networks") or {}
 
     @property
+    def published_ports(self) -> dict[int, set[int]]:
+        """The ports of Docker's host that lead to it, by its own port."""
+        ports: dict[int, set[int]] = {}
+        for own, bindings in (self.details["NetworkSettings"].get("Ports") or {}).items():
+            for binding in bindings or ():
+                ports.setdefault(int(own.partition("/")[0]), set()).add(int(binding["HostPort"]))
+        return ports
+
+    @property
     def mounts(self) -> list[Mapping[str, Any]]:
         return list(self.details.get("Mounts") or [])
 

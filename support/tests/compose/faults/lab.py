@@ -66,22 +66,22 @@ class Lab:
         finally:
             session.release()
 
+    def published_port(self, service, address):
+        bindings = (self.container(service).details["NetworkSettings"]["Ports"] or {}).get("8000/tcp") or []
+        return next((int(binding["HostPort"]) for binding in bindings if binding["HostIp"] == address), None)
+
     def answers(self, service):
         """Ask through the published port, as a client that knows nothing of holdfast."""
-        bindings = (self.container(service).details["NetworkSettings"]["Ports"] or {}).get("8000/tcp")
-        if bindings:
-            with (
-                contextlib.suppress(OSError),
-                socket.create_connection(("127.0.0.1", bindings[0]["HostPort"]), 1) as link,
-            ):
+        if port := self.published_port(service, "127.0.0.1"):
+            with contextlib.suppress(OSError), socket.create_connection(("127.0.0.1", port), 1) as link:
                 return link.recv(5) == b"hello"
         return False
 
-    def call_time(self, caller, host, within=1.0):
+    def call_time(self, caller, host, within=2.0, port=8000):
         """Return how long a call from inside a service takes, or None if it fails."""
         code = (
             "import socket, time; start = time.monotonic(); "
-            f"assert socket.create_connection(({host!r}, 8000), {within}).recv(5); print(time.monotonic() - start)"
+            f"assert socket.create_connection(({host!r}, {port}), {within}).recv(5); print(time.monotonic() - start)"
         )
         options = "--env=RES_OPTIONS=timeout:1 attempts:1"
         result = self.project.docker.run(

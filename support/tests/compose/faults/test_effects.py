@@ -8,8 +8,10 @@ from holdfast.faults.node_agent.effects import bidirectional_rules
 from holdfast.faults.node_agent.program.network import DNS
 from holdfast.faults.proof import FaultFailed
 from holdfast.platforms.faults import PacketDrop, PodLoss
-from support.tests.compose.faults.lab import LASTING, soon
+from support.tests.compose.faults.lab import LASTING, Lab, soon
 from support.tests.compose.projects import docker
+from support.tests.compose.slow import WHOLE, slow
+from support.tests.docker_host.layout import BRIDGE_ADDRESS
 
 
 def good_stops(lab):
@@ -17,7 +19,7 @@ def good_stops(lab):
 
 
 @pytest.mark.parametrize(
-    ("loss", "by_policy"), [(PodLoss.CRASH, True), (PodLoss.KILL, True), (PodLoss.SHUTDOWN, False)]
+    ("loss", "by_policy"), [(PodLoss.CRASH, True), slow(PodLoss.KILL, True), (PodLoss.SHUTDOWN, False)]
 )
 def test_a_lost_server_comes_back_with_its_files(lab, loss, by_policy):
     before, stops = lab.container("web"), good_stops(lab)
@@ -45,6 +47,7 @@ def test_a_service_without_a_restart_policy_stays_down_until_the_scenario_ends(l
     assert lab.container("fragile").status == "running"
 
 
+@WHOLE
 def test_a_service_that_exits_beside_the_target_is_started_again_too(lab):
     with lab.session() as session:
         injection = session.runner.inject(lab.lasting("hang", "web", 60))
@@ -69,6 +72,7 @@ def test_a_lasting_fault_ends_on_time_by_itself(lab, kind):
         assert (after.started_at, after.networks) == (before.started_at, before.networks)
 
 
+@WHOLE
 def test_a_health_check_can_cure_a_hang(lab):
     before = lab.container("watched")
     with lab.session() as session:
@@ -89,6 +93,24 @@ def test_a_cut_from_one_service_spares_the_clients(lab):
         assert lab.call_time("web", "db")
 
 
+@pytest.mark.parametrize(("target", "peer"), [("web", "db"), slow("db", "web")])
+def test_a_cut_also_blocks_the_published_port_of_a_store(lab, target, peer):
+    workloads = {name: {"service": name, "port": 8000} for name in ("web", "fragile")}
+    shop = Lab(lab.name, workloads=workloads, redis={"db": {"service": "db", "replicas": 1}})
+    port = lab.published_port("db", BRIDGE_ADDRESS)
+    (addresses,) = lab.faults.network.addresses(lab.profile, peer).values()
+    drop = PacketDrop("cut", bidirectional_rules(1, addresses=sorted(addresses)), [(min(addresses), 8000)])
+    assert lab.call_time("web", BRIDGE_ADDRESS, port=port)
+    with shop.session() as session:
+        injection = session.runner.inject(shop.drop(target, 120, drop))
+        assert lab.call_time("web", BRIDGE_ADDRESS, port=port) is None
+        assert lab.answers("web")
+        assert lab.call_time("fragile", "db")
+        session.runner.end(injection)
+    assert lab.call_time("web", BRIDGE_ADDRESS, port=port)
+
+
+@WHOLE
 def test_a_cut_from_dns_spares_the_addresses(lab):
     (addresses,) = lab.faults.network.addresses(lab.profile, "db").values()
     drop = PacketDrop("from DNS", [{"way": "in", "share": 1, "other_ports": [53]}], [DNS])
@@ -100,6 +122,7 @@ def test_a_cut_from_dns_spares_the_addresses(lab):
         assert lab.call_time("web", "db")
 
 
+@WHOLE
 def test_packets_are_delayed_or_the_fault_is_skipped_without_netem(lab):
     fault = lab.faults.network.delay(lab.profile, [lab.container("web").name], 60, "run", 0.3)
     with lab.session() as session:
@@ -112,7 +135,7 @@ def test_packets_are_delayed_or_the_fault_is_skipped_without_netem(lab):
         session.runner.end(injection)
 
 
-@pytest.mark.parametrize("by_name", [False, True])
+@pytest.mark.parametrize("by_name", [False, slow(True)])
 def test_a_dependency_answers_late(lab, by_name, monkeypatch):
     destination = Destination("db", (), "db", 8000) if by_name else lab.faults.network.destination(lab.profile, "db")
     fault = lab.faults.network.disturb_calls(lab.profile, [lab.container("web").name], 60, "run", destination, 2.0)
@@ -126,7 +149,7 @@ def test_a_dependency_answers_late(lab, by_name, monkeypatch):
         assert lab.call_time("web", "db") < 2
 
 
-@pytest.mark.parametrize(("kind", "command"), [("stop", "start"), ("cut", "restart")])
+@pytest.mark.parametrize(("kind", "command"), [("stop", "start"), slow("cut", "restart")])
 def test_a_fault_that_ends_too_early_proves_nothing(lab, kind, command):
     with lab.session() as session:
         injection = session.runner.inject(lab.lasting(kind, "web", 60))
@@ -137,6 +160,7 @@ def test_a_fault_that_ends_too_early_proves_nothing(lab, kind, command):
 
 
 @pytest.mark.parametrize("kind", ["hang", "cut"])
+@WHOLE
 def test_a_killed_helper_leaves_no_fault_and_no_verdict(lab, kind):
     with lab.session() as session:
         injection = session.runner.inject(lab.lasting(kind, "web", 60))

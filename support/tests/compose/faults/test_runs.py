@@ -9,6 +9,7 @@ import yaml
 
 from support.tests.compose.faults.lab import IMAGE, Lab, soon
 from support.tests.compose.projects import docker
+from support.tests.compose.slow import WHOLE, slow
 
 PROFILE = """
 promises: [web, postgres]
@@ -47,9 +48,9 @@ def run(shop, folder, traffic, fault, promise):
     ("traffic", "fault", "promise"),
     [
         (WRITES, "the primary database crashes", "the data that the database has confirmed is still there"),
-        (PAGES, "the database is stopped for 5 seconds", SERVED),
-        (PAGES, "every pod of the website hangs for 5 seconds", SERVED),
-        (PAGES, "the application is cut off from the database for 5 seconds", SERVED),
+        slow(PAGES, "the database is stopped for 5 seconds", SERVED),
+        slow(PAGES, "every pod of the website hangs for 5 seconds", SERVED),
+        slow(PAGES, "the application is cut off from the database for 5 seconds", SERVED),
     ],
 )
 def test_the_shop_survives(shop, tmp_path, traffic, fault, promise):
@@ -57,6 +58,7 @@ def test_the_shop_survives(shop, tmp_path, traffic, fault, promise):
     assert result.returncode == 0, result.stdout
 
 
+@WHOLE
 def test_a_database_without_a_restart_policy_breaks_the_promise_and_is_started_again(shop, tmp_path):
     database = f"{shop.name}-db-1"
     docker("update", "--restart=no", database)

@@ -24,6 +24,7 @@ from holdfast.platforms.faults import PodLoss
 from holdfast.scenario.guards.pod_data.on_compose import ContainerDataLocator
 from support.tests.compose.faults.lab import IMAGE, LASTING, Lab, soon
 from support.tests.compose.projects import docker
+from support.tests.compose.slow import WHOLE, slow
 
 MEANS = {"hang": means.FREEZE, "stop": means.HOLD_DOWN, "cut": means.DROP}
 
@@ -148,7 +149,7 @@ def kill_janitor(lease):
     os.kill(int(pid), signal.SIGKILL)
 
 
-@pytest.mark.parametrize("kill", [os.kill, os.killpg])
+@pytest.mark.parametrize("kill", [slow(os.kill), os.killpg])
 @pytest.mark.parametrize("kind", [*LASTING, "crash"])
 def test_a_fault_is_reverted_after_sigkill(lab, kind, kill):
     with doomed_run(lab, kind) as (run, _):
@@ -156,6 +157,7 @@ def test_a_fault_is_reverted_after_sigkill(lab, kind, kill):
         assert soon(lambda: lab.answers("web") and lab.container("fragile").status == "running")
 
 
+@WHOLE
 def test_a_suspended_run_loses_its_lease_and_its_fault(lab):
     with doomed_run(lab, "stop") as (run, _):
         os.kill(run.pid, signal.SIGSTOP)
@@ -173,6 +175,7 @@ def test_halt_reverts_the_fault_of_a_run_that_died_with_its_janitor_even_with_an
     assert (halted.returncode, f"started {lab.name}-web-1" in halted.stdout) == (0, True), halted
 
 
+@WHOLE
 def test_the_next_run_reverts_it_too(lab):
     with doomed_run(lab, "stop") as (run, lease):
         kill_janitor(lease)
@@ -182,7 +185,7 @@ def test_the_next_run_reverts_it_too(lab):
             assert lab.container("web").status == "running"
 
 
-@pytest.mark.parametrize("kind", LASTING)
+@pytest.mark.parametrize("kind", [slow("hang"), "stop", slow("cut")])
 def test_halt_stops_a_live_run(lab, kind, tmp_path):
     with lab.session() as session:
         session.runner.inject(lab.lasting(kind, "web", 300))
@@ -193,7 +196,7 @@ def test_halt_stops_a_live_run(lab, kind, tmp_path):
             session.check_lease()
 
 
-@pytest.mark.parametrize("kind", LASTING)
+@pytest.mark.parametrize("kind", [slow("hang"), "stop", slow("cut")])
 def test_a_stop_condition_ends_the_fault(lab, kind, tmp_path):
     trips = []
     conditions = SimpleNamespace(prepare=lambda: None, read=lambda: next(iter(trips), None))

@@ -12,7 +12,9 @@ from holdfast.base.errors import Unknown
 from holdfast.faults.base import Fault
 from holdfast.faults.calls import ProxyFault
 from holdfast.faults.node_agent.dependency import Destination
+from holdfast.faults.node_agent.effects import bidirectional_rules
 from holdfast.faults.node_agent.program.network import DNS
+from holdfast.kube import Json
 from holdfast.observer.load import LoadPlan
 from holdfast.platforms.compose.faults import healing
 from holdfast.platforms.compose.faults.attached import OBSERVER_ROLE, own_filter
@@ -143,8 +145,8 @@ class ProjectNetwork:
         return Destination(name, sorted(endpoints))
 
     def drop(self, profile: Profile, pods: Sequence[str], seconds: float, run: str, drop: PacketDrop) -> Fault:
-        del profile, run
-        rules = drop.rules
+        del run
+        rules = [*drop.rules, *self._rules_for_published_ports(profile, pods, drop.rules)]
         if list(drop.witnesses) == [DNS]:
             rules, witnesses = [{**rule, "loopback": True} for rule in rules], [_DOCKER_DNS]
         else:  # the cluster's DNS and API server stand for whatever is outside the targets
@@ -161,6 +163,35 @@ class ProjectNetwork:
     ) -> Fault:
         del profile, run
         return _as_fault(CallsDisturbed(self.project.name, pods, seconds, destination, delay_s))
+
+    def _rules_for_published_ports(self, profile: Profile, names: Sequence[str], rules: Sequence[Json]) -> list[Json]:
+        """Return the rules that extend a cut from some containers' addresses to the route through Docker's host."""
+        blocked: set[str] = set()
+        for rule in rules:
+            if rule["share"] == 1:
+                blocked.update(rule.get("addresses", ()))
+        containers = self.project.containers()
+        peers = [each for each in containers if blocked.intersection(_addresses(each.networks))]
+        store_services: set[str] = set()
+        for store in profile.stores.values():
+            store_services.update(store.names)
+
+        further_rules: list[Json] = []
+        if any(peer.service not in store_services for peer in peers):
+            for store_container in containers:
+                if store_container.name in names and store_container.service in store_services:
+                    further_rules += _drop_calls_from_host(store_container)
+        host_ports: set[int] = set()
+        for peer in peers:
+            host_ports.update(*peer.published_ports.values())
+        if host_ports:
+            # Docker does not list its host's addresses. So any address counts that is not one of the project's own.
+            spared = self.observer_addresses(())
+            for container in containers:
+                spared += _addresses(container.networks)
+            further_rules += bidirectional_rules(0, addresses=spared)
+            further_rules += bidirectional_rules(1, other_ports=sorted(host_ports))
+        return further_rules
 
     def _neighbours(self, names: Sequence[str]) -> list[Endpoint]:
         """Return endpoints of the observer and of the project's other containers, on the networks of these ones."""
@@ -190,11 +221,21 @@ def containers_of(project: Project, profile: Profile, name: str) -> list[Contain
     return containers
 
 
-def _addresses(networks: Mapping[str, Mapping[str, object]]) -> list[str]:
+def _drop_calls_from_host(container: Container) -> list[Json]:
+    """Return the rules that drop what other containers send to its published ports: that comes from a gateway."""
+    if not container.published_ports:
+        return []
+    gateways = _addresses(container.networks, ("Gateway", "IPv6Gateway"))
+    return bidirectional_rules(1, addresses=gateways, own_ports=sorted(container.published_ports))
+
+
+def _addresses(
+    networks: Mapping[str, Mapping[str, object]], keys: Sequence[str] = ("IPAddress", "GlobalIPv6Address")
+) -> list[str]:
     """Return a container's IPv4 and IPv6 addresses on these networks."""
     addresses: list[str] = []
     for endpoint in networks.values():
-        addresses += [str(endpoint[key]) for key in ("IPAddress", "GlobalIPv6Address") if endpoint.get(key)]
+        addresses += [str(endpoint[key]) for key in keys if endpoint.get(key)]
     return addresses
 
 

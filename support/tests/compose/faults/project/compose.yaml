@@ -25,7 +25,7 @@ x-server: &server
 
 services:
   web: *server
-  db: *server
+  db: {<<: *server, ports: ["127.0.0.1::8000", "198.18.128.1::8000"]}  # the test host's host.docker.internal
   fragile: {<<: *idle, restart: "no"}
   watched:
     <<: *idle
