@@ -1,10 +1,8 @@
 Feature: Services working together
 
-  The application is the service that holds the accounts and the forms. It starts
-  workflows in other services, and learns of their progress by messages. A cluster is
-  a group of computers that runs models, and the simulator works out which cluster
-  has room for one. Answers get lost, and services are down at times. Even then,
-  nothing may be done twice or forgotten.
+  The application holds the accounts and the forms. It starts workflows in other services, and learns of their progress
+  by messages. A cluster is a group of computers that runs models, and the simulator works out which one has room.
+  Answers get lost, and services are down at times. Even then, nothing may be done twice or forgotten.
 
   Rule: A workflow is started exactly once
 

@@ -1,8 +1,7 @@
 Feature: Outages and updates of the cloud
 
-  Servers stop answering, networks fail, the database is lost, and new versions come every week.
-  Whatever happens, a customer who was told "accepted" gets the workload exactly once, and one who
-  was told "no" does not find it on the bill.
+  Servers stop answering, networks fail, the database is lost, and new versions come every week. Whatever happens, a
+  customer who was told "accepted" gets the workload exactly once, and one who was told "no" is not billed for it.
   "This server" is the server that is cut off. "The other workloads" are those that were running
   before the failure, and have no reason to move.
 
