@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 
 from holdfast.facts.redaction import mask_secrets
+from holdfast.facts.stored_secrets import read_secrets
 from holdfast.journeys.repeated import JourneyTraffic
 from holdfast.kube import ApiError
 from holdfast.profiles import Profile
@@ -22,7 +23,7 @@ class Baseline:
         self._world = world
         self._system = world.installation
         self._replicas = self._read_replicas()
-        self._secrets = self._system.platform.secrets_by_place(self._system.profile)
+        self._secrets = read_secrets(self._system.cluster, self._system.profile.namespaces)
 
     def adopt_changes(self) -> list[str]:
         """Expect the platform as it is now. Return the rotated credentials with which the traffic had signed in."""
@@ -54,7 +55,7 @@ class Baseline:
 
     def _adopt_secrets(self) -> list[str]:
         """Mask the new values of the Secrets, and have the read-back and the clean-up sign in with them."""
-        current = self._system.platform.secrets_by_place(self._system.profile)
+        current = read_secrets(self._system.cluster, self._system.profile.namespaces)
         changed = {key: value for key, value in current.items() if self._secrets.get(key, value) != value}
         if not changed:
             return []

@@ -20,7 +20,6 @@ from holdfast.base.waiting import eventually
 from holdfast.kube.execution import ExecResult
 from holdfast.profiles.model import FaultProxy
 from support.tests.fakes.faults_fakes import FakeCluster, ready_pod, shop
-from support.tests.fakes.platforms import on_cluster
 from support.tests.patience import HUNG_S
 
 STOCK, PRICE = "stock service", "price service"
@@ -61,10 +60,7 @@ class ProxyCluster(FakeCluster):
         self.environment, self._log, self.asked = environment, log, _Service.asked
         self.answer = self._run_locally
         self.installation: Any = SimpleNamespace(
-            cluster=self,
-            platform=on_cluster(self),
-            namespace="shop",
-            profile=SimpleNamespace(fault_proxy=FaultProxy(control=9999, routes=_PORTS)),
+            cluster=self, namespace="shop", profile=SimpleNamespace(fault_proxy=FaultProxy(control=9999, routes=_PORTS))
         )
 
     def _run_locally(self, _: str, command: Sequence[str]) -> ExecResult:

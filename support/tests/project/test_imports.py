@@ -25,7 +25,6 @@ _LAYERS = (
     "observer",
     "clusters facts",
     "faults",
-    "platforms",
     "scenario",
     "discovery",
     "stores journeys",

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from holdfast.plugin.store import Kind
-from holdfast.stores.mysql.compose import discover_services
 from holdfast.stores.mysql.discovery import discover_databases, find_mysql_container
 from holdfast.stores.mysql.external import ExternalMysql
 from holdfast.stores.mysql.section import MysqlSection
@@ -17,6 +16,5 @@ KIND = Kind(
     outside=ExternalMysql,
     runs=find_mysql_container,
     discover=discover_databases,
-    discover_services=discover_services,
     requires=("pymysql>=1.1.1,<1.3",),
 )

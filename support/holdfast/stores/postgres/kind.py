@@ -35,7 +35,6 @@ from holdfast.stores.postgres import (
     writer,
 )
 from holdfast.stores.postgres.cluster import Postgres
-from holdfast.stores.postgres.compose import discover_services
 from holdfast.stores.postgres.external import ExternalPostgres
 from holdfast.stores.postgres.failover import PostgresFailover
 from holdfast.stores.postgres.restore import drill
@@ -127,7 +126,6 @@ KIND = Kind(
     discover=discovery.discover_databases,
     resources=discovery.resources,
     promises="postgres",
-    discover_services=discover_services,
     requires=("psycopg",),
     outside=ExternalPostgres,
     host_variable="POSTGRES_HOST",

@@ -7,6 +7,7 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import Any
 
+from holdfast.plugin.kube import container_limit
 from holdfast.plugin.store import (
     DIRECT,
     MAX_PROBE_RUN_S,
@@ -135,7 +136,8 @@ def write(system: Installation) -> Traffic:
 
 def _has_little_cpu(database: Postgres) -> bool:
     """Return whether any member's CPU limit is too low for the usual rate."""
-    return any(0 < spec.cpu_limit < _LOW_CPU_LIMIT for spec in database.system.parts.specs(database.name).values())
+    pods = database.system.parts.pod_objects(database.name)
+    return any(0 < container_limit(pod, database.entry.container, "cpu") < _LOW_CPU_LIMIT for pod in pods)
 
 
 def start_member_writer(system: Installation, traffic: Traffic, pod: Pod, *, keeps: bool = False) -> None:

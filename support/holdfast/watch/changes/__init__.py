@@ -1,8 +1,6 @@
-"""Records what changes on the platform while a team's command runs, and decides when that has settled.
+"""Records what changes in the cluster while a team's command runs, and decides when that has settled.
 
-recording.py    what every recorder does
-instances.py    the recorder for Docker Compose, and for a system behind a URL
-recorder.py     the recorder for Kubernetes, which polls the API server in the background
+recorder.py     polls the API server in the background; the entry point
 states.py       reduces pods, workloads and nodes to the fields that matter here
 differences.py  turns two states of an object into changes
 namespace.py    follows one namespace, and tracks its unfinished rollouts and Jobs

@@ -23,9 +23,6 @@ _STOPS = {
     ChangeKind.POD_FINISHED,
     ChangeKind.POD_TERMINATING,
     ChangeKind.POD_GONE,
-    ChangeKind.CONTAINER_NOT_READY,
-    ChangeKind.CONTAINER_RESTARTED,
-    ChangeKind.CONTAINER_GONE,
     ChangeKind.NODE_CORDONED,
     ChangeKind.NODE_NOT_READY,
     ChangeKind.NODE_REMOVED,
@@ -41,9 +38,6 @@ _HIGHLIGHTS = (
     ChangeKind.POD_RESTARTED,
     ChangeKind.POD_TERMINATING,
     ChangeKind.JOB_COMPLETED,
-    ChangeKind.CONTAINER_NOT_READY,
-    ChangeKind.CONTAINER_RESTARTED,
-    ChangeKind.CONTAINER_CREATED,
 )
 
 

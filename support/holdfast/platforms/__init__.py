@@ -1,1 +1,0 @@
-"""The only code that knows where instances run: Kubernetes, Docker Compose, or somewhere behind URLs and addresses."""

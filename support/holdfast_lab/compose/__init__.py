@@ -1,1 +1,0 @@
-"""Runs the example systems on Docker Compose."""
