@@ -63,6 +63,14 @@ requirements:
   limit_in_words: Writes succeed again within 30 s.
   harm: disruptive
   judged_by: [accepts writes again, is elected, is healthy again]
+- id: PG-119
+  capability: Failover
+  title: When the database primary is stopped and stays down, a replica takes over.
+  priority: P1
+  evidence: as PG-103, PG-104 and PG-105; the primary cannot start until a replica has taken over
+  limit: 30 s; none lost
+  limit_in_words: Writes succeed again within 30 s. No confirmed write is lost.
+  harm: disruptive
 - id: PG-104
   capability: Failover
   title: Every confirmed write is stored exactly once on every database server, even after the old primary has rejoined.

@@ -6,7 +6,7 @@ Feature: A website whose pod runs short of CPU or memory
 
   Rule: A slow pod slows down only its own customers
 
-    @WB-119 @on-request @disruptive @needs.node_agent @id.76
+    @WB-119 @on-request @disruptive @needs.kubernetes @needs.node_agent @id.76
     Scenario: A pod of the website that is starved of CPU does not slow down all customers
       Given customers are looking at pages as usual
       When a pod of the website is starved of CPU for 30 seconds
@@ -17,7 +17,7 @@ Feature: A website whose pod runs short of CPU or memory
 
     The program is replaced inside the same pod. Some requests fail until Kubernetes notices that it is down.
 
-    @self-healing @WB-120 @on-request @disruptive @needs.node_agent @id.77
+    @self-healing @WB-120 @on-request @disruptive @needs.kubernetes @needs.node_agent @id.77
     Scenario: A pod of the website that runs out of memory is replaced without an outage
       Given customers are looking at pages
       When a pod of the website runs out of memory

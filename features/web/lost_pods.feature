@@ -27,7 +27,7 @@ Feature: A website that loses a pod
       Then at most 1 % of requests fail
       And the website is never down for longer than 1 second
 
-    @failover @self-healing @WB-105 @disruptive @needs.freezing @id.83
+    @failover @self-healing @WB-105 @disruptive @needs.kubernetes @needs.freezing @id.83
     Scenario: A pod of the website that hangs is taken out of service and comes back
       When a pod of the website hangs
       Then the hanging pod receives no more requests after 10 seconds

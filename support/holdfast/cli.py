@@ -66,6 +66,7 @@ def _watch(options: argparse.Namespace) -> int:
     limits = ("max_downtime", "max_failed", "max_latency", "settle_timeout")
     request = WatchRequest(
         arguments=options.arguments[1:],
+        url=options.url,
         command_name=options.command_name,
         period=options.period or "",
         limits={name: getattr(options, name) for name in limits if getattr(options, name)},
@@ -149,6 +150,18 @@ def _discover_profile(namespace: str, echo: Callable[[str], object], draft_file:
     return discovery.profile()
 
 
+def _draft_compose_profile(files: list[str]) -> str:
+    """Read a Compose project, print what it contains, and return a generated profile as YAML."""
+    from holdfast.discovery.compose.draft import draft_profile
+    from holdfast.discovery.compose.services import read_project
+    from holdfast.platforms.compose.docker import Docker
+
+    draft = draft_profile(read_project(Docker(), files))
+    for line in draft.lines():
+        print(line)
+    return draft.profile()
+
+
 def _discover(options: argparse.Namespace) -> int:
     """Run `holdfast discover`, which generates a profile from a namespace."""
     from holdfast.discovery import discover
@@ -176,6 +189,8 @@ def _init(options: argparse.Namespace) -> int:
     first_summary: list[str] = []
     echo = first_summary.append if options.har or options.curl else print
     discover_profile = partial(_discover_profile, options.namespace, echo) if options.namespace else None
+    if options.compose:
+        discover_profile = partial(_draft_compose_profile, options.compose)
     lines = list(init(discover_profile, options.openapi, har=options.har, curl=options.curl, with_editors=True))
     if first_summary:
         updated_summary: list[str] = []
@@ -245,7 +260,7 @@ def _watch_value(validator: str, text: str) -> str:
 
 def _add_watch_options(watch: argparse.ArgumentParser) -> None:
     duration = partial(_watch_value, "validate_positive_duration")
-    watch.usage = "%(prog)s [options] [--for DURATION] [-- COMMAND ... | --command NAME]"
+    watch.usage = "%(prog)s [options] [--url URL] [--for DURATION] [-- COMMAND ... | --command NAME]"
     watch.epilog = (
         "These flags override the limits under `watch` in the profile. If you limit neither downtime nor failures, "
         "the default is --max-downtime 2s --max-failed 0. Losing a confirmed write always fails the watch. "
@@ -253,6 +268,9 @@ def _add_watch_options(watch: argparse.ArgumentParser) -> None:
     )
     watch.add_argument(
         "arguments", nargs=argparse.REMAINDER, metavar="COMMAND", help="your command, which runs once, without a shell"
+    )
+    watch.add_argument(
+        "--url", default="", help="measure this page from this machine, without a profile, a cluster or Docker"
     )
     watch.add_argument(
         "--command", dest="command_name", default="", metavar="NAME", help="run one of the profile's `commands`"
@@ -348,7 +366,11 @@ def _parser() -> argparse.ArgumentParser:
     init = command(
         "init", "create holdfast.yaml, features/, steps/ and behave's settings here, keeping existing files", _init
     )
-    init.add_argument("-n", "--namespace", help="discover the profile from this namespace (default: write a template)")
+    place = init.add_mutually_exclusive_group()
+    place.add_argument("-n", "--namespace", help="discover the profile from this namespace (default: write a template)")
+    place.add_argument(
+        "--compose", metavar="FILE", action="append", help="draft the profile from this Compose file; may be repeated"
+    )
     source = init.add_mutually_exclusive_group()
     source.add_argument("--openapi", metavar="FILE", help="draft a website's actions from this OpenAPI or Swagger file")
     source.add_argument("--har", metavar="FILE", help="draft actions and a journey from this browser recording")
@@ -463,6 +485,10 @@ def _parse(arguments: Sequence[str], namespace: argparse.Namespace | None = None
         parser.error(f"unrecognized arguments: {' '.join(rest)}")
     if options.command == "watch" and options.arguments and options.arguments[0] != "--":
         parser.error("put -- between the options of `holdfast watch` and your command. The command was NOT run.")
+    if options.command == "watch" and options.url and (getattr(options, "profile", None) or options.command_name):
+        parser.error(
+            "--url takes the place of a profile, so leave out --profile and --command. The command was NOT run."
+        )
     options.behave = rest
     return options
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 from argparse import REMAINDER, Namespace
 from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
+from pkgutil import resolve_name
 from typing import TYPE_CHECKING, Any
 
 from holdfast.base.paths import default_example, examples_dir
@@ -23,6 +24,7 @@ class ShippedLab(Lab):
     """Provides the local clusters, example systems and related commands that ship with holdfast."""
 
     run_hooks = "holdfast_lab.hooks:LabHooks"
+    prepare_on_compose = "holdfast_lab.compose.commands:prepared"
 
     def add_commands(self, after: str, add: AddCommand) -> None:
         """Register the lab's subcommands that `--help` lists directly after the command `after`."""
@@ -49,6 +51,19 @@ class ShippedLab(Lab):
 
         return systems.deployed_namespaces(cluster)
 
+    def examples_on_compose(self) -> list[str]:
+        from holdfast_lab.compose import commands
+
+        return [system.name for system in commands.started()] or [commands.DEFAULT_EXAMPLE]
+
+    def why_tag_unmet_on_compose(self, project: str, tag: str) -> str:
+        """Return a skip reason if the example was started without the optional program that `tag` needs, or ""."""
+        if not (program := _program_for(tag)):
+            return ""
+        from holdfast_lab.compose import commands
+
+        return missing_program_reason(program) if commands.runs_without(project, program) else ""
+
     def up_command(self, namespace: str) -> str:
         """Return the command that deploys the example system for this namespace, or "" if there is none."""
         from holdfast_lab import systems
@@ -61,8 +76,7 @@ class ShippedLab(Lab):
 
         The profile cannot show this, because it lists optional programs even if they were not added.
         """
-        program = next((name for name, needed_by in OPTIONAL_PROGRAM_TAGS.items() if needed_by == tag), "")
-        if not program:
+        if not (program := _program_for(tag)):
             return ""
         annotations = cluster.get("namespaces", namespace)["metadata"].get("annotations") or {}
         omitted_programs = annotations.get(OMITTED_PROGRAMS_ANNOTATION, "").split(",")
@@ -88,13 +102,19 @@ class ShippedLab(Lab):
 LAB = ShippedLab()
 
 
+def _program_for(tag: str) -> str:
+    """Return the optional program that a `needs.*` tag asks for, or "" if it asks for none."""
+    return next((name for name, needed_by in OPTIONAL_PROGRAM_TAGS.items() if needed_by == tag), "")
+
+
 def _lazy_command(name: str) -> Callable[[Namespace], int]:
     """Return a wrapper that imports `commands` only when called, and then runs its function `name`."""
 
     def run(options: Namespace) -> int:
-        from holdfast_lab import commands
+        from holdfast.profiles.examples import wants_compose
 
-        return int(getattr(commands, name)(options))
+        package = "holdfast_lab.compose" if wants_compose() and name in ("up", "down") else "holdfast_lab"
+        return int(resolve_name(f"{package}.commands:{name}")(options))
 
     return run
 

@@ -9,7 +9,7 @@ import difflib
 import json
 import shutil
 from collections.abc import Collection, Iterable, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from itertools import groupby
 from pathlib import Path
 from typing import Any
@@ -23,11 +23,15 @@ from holdfast.clusters.existing import EXISTING
 from holdfast.commands.test import run
 from holdfast.facts import folders
 from holdfast.profiles import load_profile
+from holdfast.profiles.examples import examples_with_compose, wants_compose
 from holdfast.report.proofs import store_proof
 from holdfast.report.stored_explanation import explanation_in
 from holdfast.report.verdict import parse_result
 from holdfast.runner.conclusion import scenarios_by_promise
 from holdfast_lab import bring_up, delivery, platforms, provision, reservation, systems
+from holdfast_lab.compose import commands as compose_commands
+from holdfast_lab.compose.project import ExampleProject
+from holdfast_lab.compose.sabotage import ComposeSaboteur, changes_of
 from holdfast_lab.provider import LabProvider
 from holdfast_lab.sabotage import Sabotage, Saboteur, catalogue, combine_variants
 
@@ -137,6 +141,8 @@ def prove(selectors: Sequence[str], selection: Sequence[str] = (), home: Path = 
     Return 0 if every sabotage was caught with its cause named and no harmless change failed a test, otherwise 1.
     """
     steps = ProgressReporter()
+    if wants_compose():
+        return _prove_on_compose(selectors, selection, steps)
     name = choice.choose_and_export(steps.say).platform.name
     if name == EXISTING:
         raise Refusal(
@@ -153,11 +159,39 @@ def prove(selectors: Sequence[str], selection: Sequence[str] = (), home: Path = 
         for system, group in groupby(planned_runs, key=lambda planned: planned[0]):
             with delivery.run_exclusively(system, platform, steps):
                 try:
-                    proved += [
-                        _prove_group(sabotages, Saboteur(system, platform, steps), selection) for _, sabotages in group
-                    ]
+                    for _, sabotages in group:
+                        if not any(sabotage.overlays for sabotage in sabotages):  # `apply` deploys those itself
+                            delivery.deploy(system, platform, steps)
+                        proved.append(_prove_group(sabotages, Saboteur(system, platform, steps), selection))
                 finally:
                     delivery.deploy(system, platform, steps)
+    return ExitCode.OK if all(proved) else ExitCode.PROMISE_BROKEN
+
+
+def _prove_on_compose(selectors: Sequence[str], selection: Sequence[str], steps: ProgressReporter) -> int:
+    """Prove the selected variants on Docker Compose, and name those that are about Kubernetes. Return the exit code."""
+    applicable, left_out = [], []
+    for system, sabotage in select_variants(selectors):
+        if system.name in examples_with_compose() and changes_of(sabotage, system) is not None:
+            applicable.append((system, replace(sabotage, **sabotage.on_compose)))
+        else:
+            left_out.append(sabotage.name)
+    if not applicable:
+        problem = f"Only a cluster can be changed as in {', '.join(left_out)}, but HOLDFAST_PLATFORM=compose is set."
+        raise Refusal(problem, "Set HOLDFAST_PLATFORM=auto.", ExitCode.USAGE)
+    if left_out:
+        steps.say(f"Left out, because they need Kubernetes: {', '.join(left_out)}")
+    compose_commands.require_docker()
+    proved = []
+    with reservation.reserved_for(f"the proof of {' '.join(selectors)}", steps.say):
+        for system, group in groupby(group_into_runs(applicable), key=lambda planned: planned[0]):
+            try:
+                for _, sabotages in group:
+                    scenarios = _scenarios_for(system, sabotages[0], selection)
+                    compose_commands.add_programs(system, scenarios, steps, also_for_smoke=bool(sabotages[0].must_fail))
+                    proved.append(_prove_group(sabotages, ComposeSaboteur(system, steps), selection))
+            finally:
+                ExampleProject(system, steps).up()
     return ExitCode.OK if all(proved) else ExitCode.PROMISE_BROKEN
 
 
@@ -174,11 +208,15 @@ def _add_programs(
     for system, sabotages in planned_runs:
         bring_up.deployable_systems([system], steps)
         if system.home in (systems.SHIPPED, systems.SETUPS):
-            sabotage = sabotages[0]
-            profile = load_profile(_profile_path(sabotage) or system.name)
-            tag_flags = ["--tags", _tag_expression(sabotage.must_fail)] if sabotage.must_fail else []
-            scenarios = provision.chosen_scenarios([*tag_flags, *selection], [profile])
-            provision.add_programs(scenarios, platform, steps, also_for_smoke=bool(sabotage.must_fail))
+            scenarios = _scenarios_for(system, sabotages[0], selection)
+            provision.add_programs(scenarios, platform, steps, also_for_smoke=bool(sabotages[0].must_fail))
+
+
+def _scenarios_for(system: systems.ExampleSystem, sabotage: Sabotage, selection: Sequence[str]) -> list[set[str]]:
+    """Return the tags of each scenario that runs under a sabotage."""
+    profile = load_profile(_profile_path(sabotage) or system.name)
+    tag_flags = ["--tags", _tag_expression(sabotage.must_fail)] if sabotage.must_fail else []
+    return provision.chosen_scenarios([*tag_flags, *selection], [profile])
 
 
 def select_variants(
@@ -235,15 +273,13 @@ def group_into_runs(
     return groups
 
 
-def _prove_group(group: Sequence[Sabotage], saboteur: Saboteur, selection: Sequence[str]) -> bool:
+def _prove_group(group: Sequence[Sabotage], saboteur: Saboteur | ComposeSaboteur, selection: Sequence[str]) -> bool:
     """Apply a group of variants, run the tests, revert the variants, and record the result.
 
     Return whether the tests behaved as expected: they caught the sabotage, or passed despite the harmless changes.
     """
-    system, platform, steps = saboteur.system, saboteur.platform, saboteur.steps
+    system, steps = saboteur.system, saboteur.steps
     sabotage = combine_variants(group)
-    if not sabotage.overlays:  # with overlays, `apply` deploys the system itself
-        delivery.deploy(system, platform, steps)
     promises = [promise for promise in sabotage.must_fail if promise in scenarios_by_promise()]
     if sabotage.must_fail and not promises:
         steps.say(f"{sabotage.id}: none of {', '.join(sabotage.must_fail)} is checked by a feature yet")

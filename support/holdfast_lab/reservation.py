@@ -12,6 +12,7 @@ from holdfast.base.paths import state_dir
 from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.kube import ApiError, Cluster
 from holdfast.observer import presence
+from holdfast.profiles.examples import wants_compose
 from holdfast_lab.provider import LabProvider
 
 UP = "holdfast up"
@@ -72,8 +73,9 @@ def _runs_with_heartbeat(platform: LabProvider, namespace: str) -> list[presence
 
 
 def _in_use_error(holder: str, activity: str) -> Refusal:
+    reserved = "An example" if wants_compose() else "The cluster"
     return Refusal(
-        f"The cluster is in use by {holder}, and {activity} would interfere with it.",
+        f"{reserved} is in use by {holder}, and {activity} would interfere with it.",
         "Wait for it to finish, or stop it with Ctrl-C.",
         ExitCode.CONFLICT,
     )

@@ -46,6 +46,7 @@ class Sabotage:
     spoils_data: bool = False  # whether it corrupts stored data, so that the system must be redeployed afterwards
     overlays: tuple[str, ...] = ()  # folders under sabotages/ that change how the system is deployed
     suffix: str = ""  # distinguishes it from other sabotages with the same id
+    on_compose: Object = field(default_factory=dict)  # other values of `must_fail` or `named_cause` on Docker Compose
 
     @property
     def name(self) -> str:

@@ -8,6 +8,8 @@ An example system is a folder under support/holdfast_examples/ with these files:
 - secrets.yaml     Its Secrets: name -> key -> how to generate the value. Values are generated once, at deployment.
 - delivery.yaml    How to deploy it; see below.
 - manifests/       The kustomization.
+- compose.yaml     The same system on Docker Compose, if it runs there; see compose/files.py. The folders under without/
+                   and sabotages/ then have a compose.yaml too, unless they are about Kubernetes itself.
 - outside/         The files of its external servers; see embedded/outside.py.
 - without/         A folder for each optional program that it can run without. Each has a kustomize Component that
                    removes the program, and may have a delivery.yaml that lists entries of `wait_for` as `absent`.
@@ -98,6 +100,12 @@ class ExampleSystem:
     def omitted_components(self) -> list[Path]:
         """The kustomize Components (folders under without/) that remove the optional programs that are not added."""
         return [folder for folder in sorted(self.folder.glob("without/*")) if not optional.is_added(folder.name)]
+
+    @property
+    def compose_overlays(self) -> list[Path]:
+        """The files that Docker Compose merges into compose.yaml: for the omitted programs, and for the variants."""
+        omissions = [folder / "compose.yaml" for folder in self.omitted_components]
+        return [*filter(Path.exists, omissions), *self._variant_files("compose.yaml")]
 
     @property
     def required_programs(self) -> list[str]:

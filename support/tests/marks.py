@@ -9,7 +9,7 @@ import pytest
 
 Function = TypeVar("Function", bound=Callable[..., object])
 
-MAY_START_PROGRAMS = frozenset({"servers", "process", "wheel", "stores", "acceptance"})
+MAY_START_PROGRAMS = frozenset({"servers", "process", "wheel", "stores", "compose", "acceptance"})
 
 
 def marks_tests(name: str) -> Callable[[Function], Function]:

@@ -10,7 +10,7 @@ Feature: Readiness
       A service is running when all of its pods are ready.
       Then every part was running within 60 seconds after the installation
 
-    @HD-101 @id.198
+    @HD-101 @needs.kubernetes @id.198
     Scenario: Every internal address leads to pods that work
       The services call each other at these addresses.
       Then each internal address leads to all of its ready pods, and to no others

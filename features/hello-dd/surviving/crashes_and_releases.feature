@@ -26,13 +26,13 @@ Feature: Crashes and releases
     Background:
       Given customers are looking at goods
 
-    @HD-363 @disruptive @id.235
+    @HD-363 @disruptive @needs.kubernetes @id.235
     Scenario: A new version is deployed while customers look at goods
       When a new version is deployed
       Then the deployment is complete within 2 minutes
       And no requests fail
 
-    @HD-363 @disruptive @id.236
+    @HD-363 @disruptive @needs.kubernetes @id.236
     Scenario: A version that cannot be downloaded never replaces one that works
       When a version with a program that cannot be downloaded is deployed
       Then the deployment is reported as stuck within 2 minutes

@@ -46,7 +46,7 @@ Feature: Marketplace readiness
         | the listings service answers a first call                  |
       Then the listings service passes every check within 3 seconds
 
-    @SV-102 @id.264
+    @SV-102 @needs.kubernetes @id.264
     Scenario: Each internal address of the marketplace leads to pods that are ready
       The programs call each other and their databases at these addresses.
       Then each internal address leads to all of its ready pods, and to no others

@@ -57,7 +57,7 @@ Feature: Crashes, lost databases and releases of the marketplace
 
   Rule: Customers do not notice a release
 
-    @SV-702 @disruptive @id.286
+    @SV-702 @disruptive @needs.kubernetes @id.286
     Scenario: New versions of both programs are deployed while customers use the marketplace
       When a new version of the listings service is deployed
       Then the deployment is complete within 2 minutes

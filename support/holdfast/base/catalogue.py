@@ -17,7 +17,7 @@ _PROMISE_TEXT_KEYS = ("id", "title", "capability", "harm", "source", "priority",
 _ITEM_TEXT_KEYS = {"how", "tag", "fallback_tag", "includes", "untested"}
 _HARM_LEVELS = ("none", "disruptive", "destructive")
 # Ids that were free in a release, so a team may have given them to promises of its own. The team's catalogue wins.
-_FORMERLY_FREE_IDS = ("WB-117", "WB-118", "WB-119", "WB-120", "PG-118")
+_FORMERLY_FREE_IDS = ("WB-117", "WB-118", "WB-119", "WB-120", "PG-118", "PG-119")
 
 
 @dataclass(frozen=True, slots=True)

@@ -17,7 +17,7 @@ from types import FrameType
 from typing import Protocol
 
 SIGNALS = (signal.SIGINT, signal.SIGTERM)
-SECOND_INTERRUPT_HINT = "Press Ctrl-C again to exit immediately; the cluster then reverts the faults by itself."
+SECOND_INTERRUPT_HINT = "Press Ctrl-C again to exit immediately; the janitor then reverts the faults."
 CALLER_VARIABLE = "HOLDFAST_CALLER"  # PID of the parent process with which a run must end
 _PR_SET_PDEATHSIG = 1  # of prctl(2)
 # Without prctl, as on macOS: signal the process $1 once its parent is no longer $2, and end when it has ended.

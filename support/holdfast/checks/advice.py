@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import shlex
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass
 from datetime import datetime
@@ -61,6 +62,8 @@ class Assessment:
         """
         system = self._system
         findings: list[Finding] = []
+        if system.is_website and system.platform.why_not_kubernetes:  # these rules read Kubernetes objects
+            return []
         if system.is_website:
             declared = findings_by_entry(self._namespace, system.profile)
             for name in (system.subject, *system.profile.site.workloads):
@@ -92,6 +95,8 @@ class Assessment:
         """Return the findings of one workload or store that a failure cites, or that explain one of the promises."""
         if store := self._stores.get(name):
             findings = store.findings(Deadline(MEMBER_QUERY_TIMEOUT_S))
+        elif self._system.platform.why_not_kubernetes:
+            return []
         else:
             declared = findings_by_entry(self._namespace, self._system.profile).get(name, ())
             findings = [finding for finding in declared if finding.rule is not rules.ONE_NODE]
@@ -131,6 +136,8 @@ class Assessment:
         of_workload = finding.of(self._system.profile.entry(finding.about).name)
         if store := self._stores.get(finding.about):
             return store.with_fixes([of_workload])[0]
+        if self._system.platform.why_not_kubernetes:
+            return of_workload
         objects, profile = self._namespace, self._system.profile
         if profile.shared_name(finding.about):
             profile = profile.seen_from(profile.namespace_of(finding.about))
@@ -147,11 +154,14 @@ def logs_to_read(world: World, since: datetime) -> list[Suggestion]:
     subjects = _tested_entries(world)
     of_unhealthy, of_hit, of_subjects, of_others = [], [], [], []
     for name, entry in system.profile.entries.items():
-        unhealthy = [pod for pod in system.parts.pods(name) if pod.problem and not pod.leaving]
+        pods = system.parts.pods(name)
+        unhealthy = [pod for pod in pods if pod.problem and not pod.leaving]
         pod_prefix = reference_to(system.profile.namespace_of(name), f"{entry.name}-", system.namespace)
         if unhealthy:
             of_unhealthy.append(_inspect_pod(system.at(name), entry, unhealthy[0]))
-        elif any(pod.startswith(pod_prefix) for pod in hit_pods):
+        elif any(pod.startswith(pod_prefix) for pod in hit_pods) or any(
+            pod.started and pod.name in hit_pods for pod in pods
+        ):
             of_hit.append(_suggest_logs(system.at(name), entry, since))
         elif name in subjects:
             of_subjects.append(_suggest_logs(system.at(name), entry, since))
@@ -178,8 +188,10 @@ def _tested_entries(world: World) -> Collection[str]:
 
 
 def _inspect_pod(system: Installation, entry: WorkloadSection, pod: Pod) -> Suggestion:
-    """Suggest a kubectl command for an unhealthy pod: `logs --previous` if it has restarted, otherwise `describe`."""
-    if pod.restarts:
+    """Suggest a command that shows why a pod is unhealthy."""
+    if entry.is_compose_service:
+        command = shlex.join(["docker", "logs", "--tail=100", pod.name])
+    elif pod.restarts:
         command = kubectl(system.namespace, "logs", pod.name, *_container_flag(entry), "--previous")
     else:
         command = kubectl(system.namespace, "describe", "pod", pod.name)
@@ -187,7 +199,11 @@ def _inspect_pod(system: Installation, entry: WorkloadSection, pod: Pod) -> Sugg
 
 
 def _suggest_logs(system: Installation, entry: WorkloadSection, since: datetime) -> Suggestion:
-    """Suggest the kubectl command that prints a workload's logs since the given time."""
+    """Suggest the command that prints a workload's logs since the given time."""
+    if entry.is_compose_service:
+        logs = ["logs", "--timestamps", f"--since={since:%Y-%m-%dT%H:%M:%SZ}", *entry.names]
+        command = shlex.join(["docker", "compose", "-p", system.namespace, *logs])
+        return Suggestion(f"the logs of {entry.name} from {since:%H:%M:%S} UTC on", command)
     options = ("--prefix", "--timestamps", "--tail=-1", f"--since-time={since:%Y-%m-%dT%H:%M:%SZ}")
     command = kubectl(system.namespace, "logs", "-l", entry.selector, *_container_flag(entry), *options)
     shares_pods = sum(other.name == entry.name for other in system.profile.entries_in(system.namespace).values()) > 1

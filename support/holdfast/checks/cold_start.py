@@ -11,7 +11,6 @@ from holdfast.base.expect import expect
 from holdfast.base.explanation import Complaint
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK
-from holdfast.faults.crashes import PodsKilled
 from holdfast.faults.nodes import ClusterPowerOff
 from holdfast.observer.run import ProbeRun
 from holdfast.profiles.stores import DATABASE
@@ -19,7 +18,7 @@ from holdfast.scenario.cleanup.recovery import SystemHealth, read_system_health
 from holdfast.scenario.incident import wait_until
 from holdfast.scenario.injection.injector import injector, node_faults
 from holdfast.scenario.platform.installation import Installation
-from holdfast.scenario.platform.workloads import all_pods, only_namespace
+from holdfast.scenario.platform.workloads import PodLoss, Workload, all_pods
 from holdfast.scenario.world import World
 from holdfast.stores.common.failover import Failover, prepare_failover
 from holdfast.stores.common.store import store_of
@@ -52,8 +51,9 @@ def delete_everything(world: World) -> Failover:
     incident, start = _prepare_cold_start(world)
     system = world.installation
     pods = all_pods(system)
-    namespace = only_namespace(map(system.profile.namespace_of, system.profile.entries))
-    incident.inject(PodsKilled(namespace, [pod.name for pod in pods]), recovery_budget.startup_budget(), pods)
+    workloads = [system.the(Workload, name) for name in system.profile.entries]
+    targets = [workload.fault_target(workload.pods()) for workload in workloads]
+    incident.inject(system.platform.faults.lose_all(targets, PodLoss.KILL), recovery_budget.startup_budget(), pods)
     start.since = incident.at
     return incident
 

@@ -158,7 +158,7 @@ def _detect_stale_connections(incident: Incident, recovery: Moment) -> list[str]
     since = max(1, int(SYSTEM_CLOCK.now() - traffic.run.to_suite_time(recovery.latest)))
     for name in system.website_workloads:
         with contextlib.suppress(ApiError):
-            read = partial(system.cluster.logs, container=system.profile.entry(name).container or None, since_s=since)
+            read = partial(system.platform.logs, container=system.profile.entry(name).container or None, since_s=since)
             texts += [read(pod.namespace, pod.name, tail=_LOG_TAIL_LINES) for pod in system.parts.ready_pods(name)]
     if any(map(_READ_ONLY.search, texts)):
         return ["writes go to a read-only server: the website keeps its connections to the former primary"]

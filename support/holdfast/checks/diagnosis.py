@@ -12,7 +12,7 @@ from datetime import datetime
 from itertools import chain, product
 
 from holdfast.base.english import the
-from holdfast.base.errors import Unknown
+from holdfast.base.errors import Skipped, Unknown
 from holdfast.base.explanation import CAUSE, Complaint, Detail
 from holdfast.base.waiting import Deadline
 from holdfast.checks.autoscaler.autoscaler import autoscaler_namespace
@@ -75,7 +75,7 @@ def describe_faults_of_other_runs(system: Installation) -> list[str]:
     """Describe the active faults of other runs in the profile's namespaces or on a node. Return [] if unreadable."""
     try:
         records = intents.read_all(system.cluster)
-    except ApiError:
+    except (ApiError, Skipped):
         return []
     others = []
     for record in records:
@@ -100,7 +100,7 @@ def known_causes(system: Installation) -> list[Complaint]:
             if area == "growth":  # without a metrics API, the autoscaling scenarios are skipped, so it is no cause
                 system.cluster.get("apiservices", _METRICS)
             causes += diagnose(system, area).causes
-        except (ApiError, NotInstalled, ObserverError, Unknown, ValueError, KeyError):
+        except (ApiError, NotInstalled, ObserverError, Skipped, Unknown, ValueError, KeyError):
             continue
     return causes
 
@@ -111,12 +111,14 @@ def logged_errors(system: Installation) -> list[str]:
 
     @functools.cache
     def masker_for(namespace: str) -> OutputMasker:
+        if system.platform.why_not_kubernetes:
+            return OutputMasker(system.platform.stored_secrets(system.profile))
         return log_masker(system.cluster, namespace, system.cluster.list("pods", namespace))
 
     for name, entry in system.profile.entries.items():
         with contextlib.suppress(ApiError):
             for pod in system.parts.ready_pods(name):
-                log = system.cluster.logs(
+                log = system.platform.logs(
                     system.profile.namespace_of(name),
                     pod.name,
                     entry.container,
@@ -162,6 +164,8 @@ def _check_workloads(system: Installation) -> ObservationsAndCauses:
 
 def _last_readiness_failure(system: Installation, pod: Pod) -> list[str]:
     """Return the message of the pod's latest failed readiness probe, or an empty list."""
+    if system.platform.why_not_kubernetes:
+        return [f"{pod.name} has not passed its health check yet"]
     events = failed_probes(system.cluster, pod.namespace or system.namespace, pod.uid, "readiness")
     messages = [f"{pod.name}: {event['message']}" for event in events]
     return messages[-1:]
@@ -229,7 +233,7 @@ def _check_autoscaler(system: Installation) -> ObservationsAndCauses:
     blocking = [
         condition
         for condition in body.get("status", {}).get("conditions", [])
-        if _blocks_scaling(condition, system.cluster.now())
+        if _blocks_scaling(condition, system.platform.now())
     ]
     metrics_problem = _metrics_api_problem(system)
     causes = [f"autoscaler has no metrics: {metrics_problem}"] if metrics_problem else []

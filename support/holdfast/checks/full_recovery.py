@@ -133,7 +133,7 @@ def _assert_deleted_pod_is_replaced(world: World, deletion: replacement.Deletion
         return
     elapsed = SYSTEM_CLOCK.now() - deletion.at
     ready_pods = world.installation.parts.ready_pods(name)
-    new_pods = [pod for pod in ready_pods if pod.uid not in deletion.uids_before and pod.ready_since]
+    new_pods = [pod for pod in ready_pods if pod.life not in deletion.uids_before and pod.ready_since]
     if new_pods:
         first_ready = min(new_pods, key=lambda pod: pod.ready_since)  # an autoscaler may have added others
         assert_were_ready_in_time(world, name, [first_ready], limit, elapsed=elapsed)
@@ -166,7 +166,7 @@ def assert_were_ready_in_time(world: World, name: str, pods: Sequence[Pod], limi
     if not pods or not all(pod.ready_since for pod in pods):
         raise Unknown(f"The limit of {limit:g} s had passed before {the(name)} was checked. {remedy}")
     last = max(pods, key=lambda pod: pod.ready_since)
-    ready_for = world.installation.cluster.now() - datetime.fromisoformat(last.ready_since)
+    ready_for = world.installation.platform.now() - datetime.fromisoformat(last.ready_since)
     took = elapsed - ready_for.total_seconds()
     message = f"The pod {last.name} of {the(name)} became ready {took:.0f} s after the fault. The limit is {limit:g} s."
     if took > limit + _TIMESTAMP_PRECISION_S:

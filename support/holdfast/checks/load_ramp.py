@@ -8,12 +8,9 @@ from statistics import fmean, median
 from hamcrest import equal_to
 
 from holdfast.base.errors import Unknown
-from holdfast.base.progress import ProgressReporter
 from holdfast.checks.served import RequestStatistics
-from holdfast.clusters import load_generator
 from holdfast.facts.attach import attach_table
-from holdfast.faults.load import LoadSpikeFault
-from holdfast.observer.load import LoadResult, LoadRun
+from holdfast.observer.load import LoadResult
 from holdfast.scenario.injection.injector import injector
 from holdfast.scenario.traffic.response_times import NORMAL, summarise_response_times
 from holdfast.scenario.world import World
@@ -27,16 +24,16 @@ def ramp_up(world: World, clients: int) -> RequestStatistics:
     Raise Unknown if the load generator fell behind its schedule.
     """
     system, fault_injector = world.installation, injector(world)
-    generator = load_generator.install_load_generator(system.cluster, system.profile.observer, ProgressReporter())
-    load = LoadRun(system.cluster, system.load_plan(clients), generator, system.run)
-    injection = fault_injector.inject(LoadSpikeFault(system.namespace, load), [], [])
-    within = load.plan.seconds + _GENERATOR_OVERHEAD_S
+    plan = system.load_plan(clients)
+    fault, load = system.platform.faults.generate_load(system.profile, plan, system.run)
+    injection = fault_injector.inject(fault, [], [])
+    within = plan.seconds + _GENERATOR_OVERHEAD_S
     world.eventually(
         lambda _: load.has_finished(), equal_to(True), within, "The load test did not end in time", must_take_it=True
     )
     result = load.read()
     fault_injector.end(injection)
-    return summarize_load(result, load.plan.seconds, load.plan.grows)
+    return summarize_load(result, plan.seconds, plan.grows)
 
 
 def summarize_load(result: LoadResult, seconds: float, grows: float = 0.0) -> RequestStatistics:

@@ -12,6 +12,7 @@ from holdfast.checks import failed_requests, served
 from holdfast.checks.web import read_back
 from holdfast.checks.web.visitors import PageTraffic
 from holdfast.checks.workloads.replacement import SampleStart
+from holdfast.journeys.client.traffic import ClientTraffic
 from holdfast.journeys.repeated import JourneyTraffic
 from holdfast.profiles.stores import DATABASE, QUEUE, member_of
 from holdfast.scenario.incident import Incident, incident_of
@@ -88,6 +89,8 @@ def require_all_failures_counted(traffic: Traffic, first_fault_at: float) -> Non
 
 def only_reads(traffic: Traffic) -> bool:
     """Return whether the traffic is known to write nothing that could be read back."""
+    if isinstance(traffic, ClientTraffic):
+        return not traffic.is_read_back
     return isinstance(traffic, PageTraffic) or (isinstance(traffic, JourneyTraffic) and not traffic.records)
 
 

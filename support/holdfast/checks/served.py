@@ -586,8 +586,12 @@ def find_restarted_pods(incident: Incident, workload: str) -> PodChanges:
     """Return which of the workload's pods have been restarted or replaced since the fault."""
     before, now = _pods_before_and_now(incident, workload)
     return PodChanges(
-        len(before), [pod.name for pod in before if pod.uid not in now or now[pod.uid].restarts != pod.restarts]
+        len(before), [pod.name for pod in before if pod.uid not in now or _has_restarted(pod, now[pod.uid])]
     )
+
+
+def _has_restarted(before: Pod, now: Pod) -> bool:
+    return (now.life, now.restarts) != (before.life, before.restarts)
 
 
 def _pods_before_and_now(incident: Incident, workload: str) -> tuple[Sequence[Pod], dict[str, Pod]]:

@@ -31,6 +31,7 @@ from holdfast.scenario.injection.victim import (
     POD_LOSSES,
     RESTARTED,
     SHUT_DOWN,
+    STOPPED,
     Victim,
     VictimAction,
     incident_action,
@@ -41,8 +42,6 @@ from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import Pod, PodLoss, Workload, simultaneous_loss
 from holdfast.scenario.world import World
 
-_STOPPED = "is stopped"
-
 
 def generic_victims(workloads: Iterable[str], nouns: Sequence[str] = (DATABASE, CACHE)) -> list[Victim]:
     """Return the fault targets for a system with these workloads and kinds of store (`nouns`)."""
@@ -50,7 +49,7 @@ def generic_victims(workloads: Iterable[str], nouns: Sequence[str] = (DATABASE, 
     victims = [*_APPLICATION, *_NODES]
     for name in names:
         victims.append(
-            _one_pod_victim(name, name, name, {_STOPPED: _fault_action(stop_pods, means.STOP_ONE, Whom.ONE, name)})
+            _one_pod_victim(name, name, name, {STOPPED: _fault_action(stop_pods, means.STOP_ONE, Whom.ONE, name)})
         )
     victims.extend(_all_pods_victim(name, name, name) for name in names)
     victims.extend(_disk_victim(name) for name in names)
@@ -58,9 +57,7 @@ def generic_victims(workloads: Iterable[str], nouns: Sequence[str] = (DATABASE, 
     victims.append(rolling_drain.VICTIM)
     if CACHE in nouns:
         victims.append(
-            Victim(
-                "a Sentinel", timed_faults={_STOPPED: _fault_action(stop_pods, means.STOP_ONE, Whom.ONE, _sentinels)}
-            )
+            Victim("a Sentinel", timed_faults={STOPPED: _fault_action(stop_pods, means.STOP_ONE, Whom.ONE, _sentinels)})
         )
     victims.extend(_WEBSITE)  # last, so that it overrides a workload that is also called "website"
     return victims
@@ -117,7 +114,7 @@ def _all_pods_victim(name: str, workloads: str | WorkloadSelector, backend: str 
     }
     timed_faults = {
         HANGS: _fault_action(freeze_pods, means.FREEZE, Whom.ALL, workloads),
-        _STOPPED: _fault_action(stop_pods, means.SCALE_DOWN, Whom.ALL, workloads),
+        STOPPED: _fault_action(stop_pods, means.SCALE_DOWN, Whom.ALL, workloads),
     }
     network_fault = _fault_action(disturb_pods, means.DROP, Whom.ALL, backend)
     return Victim(f"every pod of the {name}", one_off_faults, timed_faults, network_fault)

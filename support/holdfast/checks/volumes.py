@@ -110,6 +110,8 @@ def read_claims(system: Installation) -> ClaimInventory:
 
     A database is checked even if the profile names no volume for it. Raise Unknown if there is nothing to check.
     """
+    if system.platform.why_not_kubernetes:
+        return _read_mounts(system)
     undeclared_databases = [
         entry_name
         for entry_name, entry in system.profile.section(DATABASE).items()
@@ -142,6 +144,23 @@ def read_claims(system: Installation) -> ClaimInventory:
     unused = sorted(name for name in bodies.keys() - mounted if name.rpartition("-")[0] in prefixes)
     database_problems = _check_database_volumes(system, bodies) if undeclared_databases else []
     return ClaimInventory(claims, unused, stores_without_volume, database_problems)
+
+
+def _read_mounts(system: Installation) -> ClaimInventory:
+    """Check the stores' data folders against their containers' mounts, on a platform that has no claims."""
+    stores = [name for name, entry in system.profile.stores.items() if entry.has_pods]
+    if not stores:
+        raise Unknown("the profile names no store whose containers holdfast can inspect")
+    problems = []
+    for name in stores:
+        if not (pods := system.parts.ready_pods(name)):
+            raise Unknown(f"no instance of {name} is ready, so its data directory cannot be determined")
+        for pod in pods:
+            spec = system.parts.spec(name, pod)
+            for folder in _read_data_folders(system, name, pod):
+                if not spec.outlasts(folder.mount):
+                    problems.append(f"{name} data is not on a persistent volume: {folder.folder} of {pod.name}")
+    return ClaimInventory([], [], database_problems=problems)
 
 
 def _check_database_volumes(system: Installation, claims: Mapping[str, Json]) -> list[str]:

@@ -15,6 +15,8 @@ from holdfast.clusters.existing import EXISTING, ExistingProvider
 from holdfast.kube import ApiError, Cluster
 from holdfast.kube.kubeconfig import read
 from holdfast.profiles import DEFAULT_PROFILE, Profile, known_profiles, load_profile, profile_names
+from holdfast.profiles.examples import wants_compose
+from holdfast.profiles.values import KUBERNETES
 
 _DEFAULT_KUBECONFIG = "~/.kube/config"
 # Most pods, including CI jobs, have a service account. That is no reason to test their cluster, so it is opt-in.
@@ -117,6 +119,13 @@ def choose_cluster(*, assume_created: bool = False) -> ClusterChoice:
     Raises Refusal if a named file or context does not exist, or if the choice is ambiguous.
     """
     profiles = {name: load_profile(name) for name in profile_names()}
+    for name, profile in profiles.items():
+        if profile.platform != KUBERNETES:  # the user's current context has nothing to do with that system
+            problem = f"This command is about Kubernetes, but the profile {name} names no `cluster`."
+            raise Refusal(problem, "Name another profile with --profile.", ExitCode.USAGE)
+    if wants_compose():
+        problem = "This needs a cluster, but HOLDFAST_PLATFORM=compose is set."
+        raise Refusal(problem, "Unset it, or set HOLDFAST_PLATFORM=auto for a local cluster.", ExitCode.USAGE)
     requested = wanted_platform()
     contexts = sorted({profile.cluster.context for profile in profiles.values() if profile.cluster.context})
     if len(contexts) > 1 and not os.environ.get("HOLDFAST_CONTEXT"):
@@ -157,7 +166,7 @@ def kubeconfig_of(platform: str) -> Path:
     """Return the kubeconfig path of a test cluster provider, such as "embedded". Raises Refusal if it is unknown."""
     known = lab.installed().kubeconfigs()
     if platform not in known:
-        remedy = f"Choose one of: {', '.join((*known, EXISTING))}."
+        remedy = f"Choose one of: {', '.join((*known, EXISTING))}, or compose for the examples on Docker Compose."
         raise Refusal(f"There is no cluster provider called {platform!r}.", remedy, ExitCode.USAGE)
     return known[platform]
 

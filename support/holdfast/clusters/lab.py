@@ -37,6 +37,7 @@ class Lab:
     """The interface that `holdfast_lab` implements. These defaults apply when it is not installed."""
 
     run_hooks = ""  # "module:name" of the subclass of RunHooks for its clusters
+    prepare_on_compose = ""  # "module:name" of the context manager that starts a run's examples on Docker Compose
 
     def add_commands(self, after: str, add: AddCommand) -> None:
         """Register the subcommands of `holdfast_lab` that `--help` should list next. `after` is the preceding one."""
@@ -56,6 +57,14 @@ class Lab:
     def deployed_examples(self, cluster: Cluster) -> Mapping[str, str]:
         """Return the namespace of each example system that is deployed in the cluster. Raises ApiError."""
         return {}
+
+    def examples_on_compose(self) -> list[str]:
+        """Return the examples that `holdfast up` has started on Docker Compose, or else the one it would start."""
+        return []
+
+    def why_tag_unmet_on_compose(self, project: str, tag: str) -> str:
+        """Return why an example's Compose project does not satisfy a `needs.*` tag although its profile does, or ""."""
+        return ""
 
     def up_command(self, namespace: str) -> str:
         """Return the command that deploys or scales up the example in a namespace, or "" for any other namespace."""

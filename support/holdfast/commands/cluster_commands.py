@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import argparse
 import contextlib
+from collections.abc import Mapping
 from typing import TYPE_CHECKING
 
 from holdfast.base.errors import ExitCode, Refusal
@@ -11,7 +12,8 @@ from holdfast.clusters import lab
 from holdfast.clusters.asleep import is_scaled_to_zero
 
 if TYPE_CHECKING:
-    from holdfast.kube import Cluster
+    from holdfast.observer.leftovers import LeftoverBook
+    from holdfast.runner.platform_choice import PlatformChoice
 
 
 def status(options: argparse.Namespace) -> int:
@@ -19,13 +21,15 @@ def status(options: argparse.Namespace) -> int:
 
     With --forget, also dismiss the matching notices about leftover data.
     """
-    from holdfast.clusters import choice
     from holdfast.commands.run_status import describe_runs
     from holdfast.faults import intents
     from holdfast.kube import ApiError
-    from holdfast.observer import agents
+    from holdfast.observer import agents, leftovers
+    from holdfast.runner import platform_choice
 
-    target = choice.choose_and_export(print)
+    chosen = platform_choice.choose_and_export(print)
+    if (target := chosen.cluster) is None:
+        return _status_without_cluster(chosen, getattr(options, "forget", ""))
     status = target.platform.status()
     print(f"{status.name}: {status.summary}")
     for node in status.nodes:
@@ -50,11 +54,26 @@ def status(options: argparse.Namespace) -> int:
         for fault in intents.read_all(target.connect()):
             print(f"  active fault of run {fault.run}: {fault.target} ({fault.kind}); `holdfast halt` reverts it")
     if namespaces or not is_lab_cluster:
-        _print_leftover_data(target.connect(), list(dict.fromkeys(namespaces)), getattr(options, "forget", ""))
+        cluster = target.connect()
+        books = {f"the namespace {name}": leftovers.ConfigMapBook(cluster, name) for name in namespaces}
+        _print_leftover_data(books, getattr(options, "forget", ""))
     return ExitCode.OK
 
 
-def _print_leftover_data(cluster: Cluster, namespaces: list[str], forget: str) -> None:
+def _status_without_cluster(chosen: PlatformChoice, forget: str) -> int:
+    from holdfast.commands.compose_runs import print_project_status
+    from holdfast.platforms.local_leftovers import LocalBook
+
+    projects = [profile.compose.project for profile in chosen.profiles.values() if profile.compose]
+    are_running = [print_project_status(project, print) for project in dict.fromkeys(projects)]
+    _print_leftover_data({f"the system of {name}": LocalBook(one) for name, one in chosen.profiles.items()}, forget)
+    if not projects:
+        chosen.require_response()
+        print("  every address accepts connections")
+    return ExitCode.OK if all(are_running) else ExitCode.NO_PLATFORM
+
+
+def _print_leftover_data(books: Mapping[str, LeftoverBook], forget: str) -> None:
     """Print notices about test data that runs have left behind, after dismissing those with the prefix `forget`.
 
     Raises Refusal if no notice has that prefix.
@@ -62,32 +81,38 @@ def _print_leftover_data(cluster: Cluster, namespaces: list[str], forget: str) -
     from holdfast.kube import ApiError
     from holdfast.observer import leftovers
 
-    if not namespaces:
+    if not books:
         print("  leftover test data was not checked, because no profile is selected; pass --profile")
     forgotten = 0
-    for namespace in namespaces:
+    for place, book in books.items():
         try:
             if forget:
-                forgotten += leftovers.forget(
-                    cluster, namespace, lambda record: forget in (record.prefix, leftovers.ALL)
-                )
-            lines = leftovers.notices(cluster, namespace)
-        except ApiError as error:
-            lines = [f"could not check for leftover test data in the namespace {namespace}: {error}"]
+                forgotten += book.forget(lambda record: forget in (record.prefix, leftovers.ALL))
+            lines = book.notices()
+        except (ApiError, OSError) as error:
+            lines = [f"could not check for leftover test data in {place}: {error}"]
         for line in lines:
             print(f"  {line}")
     if forgotten:
         noun = "notices" if forgotten > 1 else "notice"
         print(f"  dismissed {forgotten} {noun} about leftover test data")
     elif forget not in ("", leftovers.ALL):
-        message = f"No finished run has left test data with the prefix {forget} in {', '.join(namespaces)}."
+        message = f"No finished run has left test data with the prefix {forget} in {', '.join(books)}."
         raise Refusal(message, "Use the profile of that run, and a prefix that is listed above.", ExitCode.USAGE)
 
 
 def doctor(_: argparse.Namespace) -> int:
     """Print the prerequisites of each cluster provider. Only the selected provider affects the exit code."""
     from holdfast.clusters import choice
+    from holdfast.profiles import load_profile, profile_names
+    from holdfast.profiles.values import KUBERNETES
 
+    if any(load_profile(name).platform != KUBERNETES for name in profile_names()):
+        from holdfast.runner import platform_choice
+
+        platform_choice.choose_and_export(print).require_response()
+        print("It responds, and needs nothing else on this machine. `holdfast profile check` tests the rest.")
+        return ExitCode.OK
     code, chosen = ExitCode.OK, choice.choose_and_export(print).platform
     others = [lab.installed().provider(name) for name in lab.installed().kubeconfigs() if name != chosen.name]
     for platform in (chosen, *others):

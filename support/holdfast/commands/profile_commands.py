@@ -5,6 +5,7 @@ Modules that talk to a cluster are slow to load. They are imported late, so that
 
 from __future__ import annotations
 
+import contextlib
 import os
 from collections.abc import Callable
 from dataclasses import replace
@@ -16,10 +17,12 @@ from holdfast.base.paths import workspace_dir
 from holdfast.base.yaml_files import UnreadableYaml
 from holdfast.profiles import Profile, load_profile, profile_names
 from holdfast.profiles.files import NO_PROFILE, file_of
-from holdfast.profiles.salvage import contexts_in
+from holdfast.profiles.salvage import contexts_in, projects_in
+from holdfast.profiles.values import KUBERNETES
 
 if TYPE_CHECKING:
     from holdfast.observer.observer import Observer
+    from holdfast.runner.platform_choice import PlatformChoice
 
 Echo = Callable[[str], object]
 
@@ -81,7 +84,10 @@ def check(echo: Echo, *, offline: bool, read_only: bool = False, full: bool = Fa
         echo("It was not compared with a cluster (--offline).")
         return ExitCode.OK
     from holdfast.clusters import choice
+    from holdfast.runner import platform_choice
 
+    if any(load_profile(name).platform != KUBERNETES for name in profile_names()):
+        return _check_without_cluster(platform_choice.choose_and_export(echo), echo, read_only=read_only, full=full)
     try:
         target = choice.choose_and_export(echo)
         cluster = target.connect()
@@ -120,6 +126,19 @@ def check(echo: Echo, *, offline: bool, read_only: bool = False, full: bool = Fa
     return code
 
 
+def _check_without_cluster(chosen: PlatformChoice, echo: Echo, *, read_only: bool, full: bool) -> int:
+    """Print what a run would do on Docker Compose, or with URLs and addresses. Return the exit code."""
+    platform = chosen.connect()
+    from holdfast.commands.profile_check.without_cluster import check_without_cluster
+
+    code = int(ExitCode.OK)
+    for name, profile in chosen.profiles.items():
+        checked = check_without_cluster(platform, name, profile, read_only=read_only, full=full)
+        echo("\n".join(checked.lines()))
+        code = code or checked.exit_code
+    return code
+
+
 def _print_record_estimates(echo: Echo) -> None:
     """Print how many records a run would create in each website."""
     for profile in map(load_profile, profile_names()):
@@ -131,7 +150,7 @@ def _print_record_estimates(echo: Echo) -> None:
 
 
 def halt(echo: Echo, log: Echo) -> int:
-    """Stop all runs and revert all faults in the selected profiles' clusters. Return the exit code.
+    """Stop all runs and revert all faults in the selected profiles' clusters and projects. Return the exit code.
 
     This works even if a profile or the promise catalogue is invalid.
     """
@@ -139,12 +158,23 @@ def halt(echo: Echo, log: Echo) -> int:
     from holdfast.clusters.existing import EXISTING
 
     contexts: list[str] = []
-    for name in profile_names():
-        contexts += _contexts_of(name, log)
+    projects: list[str] = []
+    names = profile_names()
+    needs_cluster = not names
+    for name in names:
+        if (own_projects := _projects_of(name)) is None:
+            contexts += _contexts_of(name, log)
+            needs_cluster = True
+        else:
+            projects += own_projects
+    code = _halt_projects(projects, echo, log)
+    if not needs_cluster:
+        if not projects:
+            echo("holdfast injects no fault into a system that the profile names only by its addresses")
+        return code
     os.environ[_PROFILE_VARIABLE] = NO_PROFILE
     if os.environ.get(_CONTEXT_VARIABLE) or wanted_platform() not in ("", EXISTING):
         contexts = []  # an explicit context or platform overrides the profile, as in every command
-    code = int(ExitCode.OK)
     *others, last = dict.fromkeys(filter(None, contexts)) or [""]
     for context in others:
         try:
@@ -153,6 +183,33 @@ def halt(echo: Echo, log: Echo) -> int:
             log(str(refusal))
             code = refusal.exit_code
     _halt_context(last, echo, log)
+    return code
+
+
+def _projects_of(name: str) -> list[str] | None:
+    """Return the Compose projects that a profile names, even if it is invalid. Return None for a cluster's profile."""
+    try:
+        profile = load_profile(name)
+    except Exception:  # also a broken feature file or settings module, which loading a profile reads
+        with contextlib.suppress(Refusal, UnreadableYaml):
+            return projects_in(file_of(name)) or None
+        return None
+    if profile.platform == KUBERNETES:
+        return None
+    return [profile.compose.project] if profile.compose else []
+
+
+def _halt_projects(projects: list[str], echo: Echo, log: Echo) -> int:
+    """Halt each Compose project, even if another fails. Return the exit code."""
+    code = int(ExitCode.OK)
+    for project in dict.fromkeys(projects):
+        from holdfast.commands.compose_runs import halt_project
+
+        try:
+            halt_project(project, echo)
+        except Refusal as refusal:
+            log(str(refusal))
+            code = refusal.exit_code
     return code
 
 

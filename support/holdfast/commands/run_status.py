@@ -7,7 +7,8 @@ from collections.abc import Sequence
 from holdfast.base.terminal import format_elapsed
 from holdfast.kube import ApiError, Cluster
 from holdfast.observer import presence
-from holdfast.observer.observer import Observer, ObserverError
+from holdfast.observer.in_cluster import ClusterObserver
+from holdfast.observer.observer import ObserverError
 from holdfast.observer.presence import HeartbeatEntry
 
 _LATE_S = 12.0  # a run renews its entry in the cluster every five seconds
@@ -17,7 +18,7 @@ def describe_runs(cluster: Cluster) -> list[str]:
     """Return lines about each run that is alive, still has traffic, or was killed while its command ran."""
     try:
         entries = presence.entries(cluster)
-        rates = Observer(cluster).traffic()
+        rates = ClusterObserver(cluster).traffic()
     except (ApiError, ObserverError) as error:
         return [f"could not check for runs and their traffic: {error}"]
     lines = []

@@ -5,7 +5,7 @@ from __future__ import annotations
 import difflib
 import re
 import sys
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
@@ -75,29 +75,37 @@ class Discovery:
 
     def profile(self) -> str:
         """Return a profile for the discovered components, as YAML with comments."""
-        by_section: dict[str, list[DiscoveredComponent]] = {}
-        for section in _SECTIONS:
-            by_section[section] = [component for component in self.components if component.section == section]
         cluster = {"namespace": self.namespace}
         if self.context:
             cluster["context"] = self.context
-        folders = [kind.promises or kind.section.noun for key, kind in KINDS.items() if by_section[key]]
-        if by_section["web"]:
-            folders.append("web")
-        promises = list(dict.fromkeys(folders))
-        lines = [
-            _HEADER,
-            _yaml_line(
-                "promises", promises, "" if promises else "no shipped features apply, so only your own features run"
-            ),
-            _yaml_line("cluster", cluster, "faults are injected only in this context" if self.context else ""),
-        ]
-        for section, components in by_section.items():
-            if components:
-                lines.append(f"{section}:")
-            for component in components:
-                lines += _entry_lines(component)
-        return "\n".join([*lines, ""])
+        comment = "faults are injected only in this context" if self.context else ""
+        return render_profile(self.components, _HEADER, "cluster", cluster, comment)
+
+
+def render_profile(
+    components: Sequence[DiscoveredComponent], header: str, platform: str, place: Mapping[str, Any], comment: str = ""
+) -> str:
+    """Return a profile as YAML. `platform` is the key that says where it runs, with the value `place`."""
+    by_section: dict[str, list[DiscoveredComponent]] = {}
+    for section in _SECTIONS:
+        by_section[section] = [component for component in components if component.section == section]
+    folders = [kind.promises or kind.section.noun for key, kind in KINDS.items() if by_section[key]]
+    if by_section["web"]:
+        folders.append("web")
+    promises = list(dict.fromkeys(folders))
+    lines = [
+        header,
+        _yaml_line(
+            "promises", promises, "" if promises else "no shipped features apply, so only your own features run"
+        ),
+        _yaml_line(platform, place, comment),
+    ]
+    for section, entries in by_section.items():
+        if entries:
+            lines.append(f"{section}:")
+        for component in entries:
+            lines += _entry_lines(component)
+    return "\n".join([*lines, ""])
 
 
 def discover(cluster: Cluster, namespace: str, context: str, profile: Profile | None = None) -> Discovery:

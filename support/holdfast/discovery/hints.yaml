@@ -74,6 +74,12 @@ web:
   # Programs that applications report to, outside of customers' requests.
   telemetry: otel|opentelemetry|jaeger|zipkin|tempo\b|loki|alloy|statsd|pushgateway|apm-server
 
+compose:
+  # Images that a Compose file has for its developers.
+  tools: 'exporter|adminer|(pg|phpmy)admin|insight|commander|mongo-express|kafka-ui|kafdrop|mail(hog|pit|dev|catcher)|grafana|cadvisor|portainer|watchtower|autoheal|dozzle|backup'
+  # Names of services that run the website's image, but serve no pages.
+  schedulers: '(?<![a-z])(cron|beat|scheduler|queue)(?![a-z])'
+
 workers:
   # Job queue -> the pattern of its worker's command.
   commands:

@@ -6,6 +6,7 @@ from collections.abc import Callable, Iterable, Sequence
 from typing import Protocol, cast
 
 from holdfast.base.plugins import Plugins
+from holdfast.discovery.compose.services import DeclaredService
 from holdfast.discovery.namespace import Namespace
 from holdfast.discovery.workload import DeclaredWorkload, DiscoveredComponent
 from holdfast.profiles import stores
@@ -17,6 +18,7 @@ class DiscoveringKind(stores.SectionKind, Protocol):
     promises: str
     runs: Callable[[DeclaredWorkload], object]
     discover: Callable[[Namespace, Sequence[DeclaredWorkload]], Iterable[DiscoveredComponent]]
+    discover_services: Callable[[Sequence[DeclaredService]], Iterable[DiscoveredComponent]]
 
 
 KINDS = cast(Plugins[DiscoveringKind], stores.KINDS)

@@ -91,7 +91,11 @@ def protect_user_names(values_by_name: Mapping[str, str]) -> None:
 
 def mask_stored_credentials(cluster: Cluster, namespace: str) -> None:
     """Mask the passwords, tokens and keys in a namespace's Secrets in all further output. May raise ApiError."""
-    values = _read_namespace(cluster, namespace)
+    mask_credentials(_read_namespace(cluster, namespace))
+
+
+def mask_credentials(values: Mapping[str, str]) -> None:
+    """Mask the passwords, tokens and keys among these values, which are by `<source>/<name>`, in all further output."""
     protect_user_names(values)
     for reference, value in values.items():
         credentials = list(secrets_in_text(value, is_credential_name))

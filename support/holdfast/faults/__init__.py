@@ -3,7 +3,7 @@
 Start with `base`, which has the `Fault` protocol and the runner. Each fault describes itself in a `FaultSpec`
 (`spec`), which names its `effects`. `means` lists the mechanisms that steps can declare.
 
-- Pods and processes: `crashes`, `pods`, `processes`, `volumes`.
+- Pods and processes: `crashes`, `pods`, `held_down`, `processes`, `volumes`.
 - Workloads: `sizes`, `releases`, `load`, and `copies` for restored backups.
 - Networks and nodes: `node_agent`, `policies`, `calls`, `nodes`, `drain`.
 - Whether a fault may run: `guards`, `opt_ins`, `stop`.

@@ -2,9 +2,11 @@
 
 1. Check: the stop conditions, the guards, and the fault's own `precheck`.
 2. Prepare: `rehearse` and `arm`, if the fault has them.
-3. Record the intent in the cluster, so that the janitor can revert the fault if this run dies.
+3. Record the intent on the platform, so that the janitor can revert the fault if this run dies.
 4. `inject`, then `verify_injected`.
 5. At the end: `revert`, `verify_reverted`, and delete the intent.
+
+The stages are the same on every platform. Each has its own `FaultGuards` and `FaultRecords`.
 """
 
 from __future__ import annotations
@@ -13,23 +15,23 @@ import contextlib
 import itertools
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
-from typing import Protocol, runtime_checkable
+from typing import Any, Protocol, runtime_checkable
 
 from holdfast.base.errors import ExitCode, Refusal, unsafe_target
 from holdfast.base.explanation import Explanation
 from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.faults import intents
 from holdfast.faults.changes import REVERTING_ACCOUNTS
-from holdfast.faults.guards import BlastRadius, Guards
-from holdfast.faults.intents import ByItself, ByPatch, Intent, Remedy
+from holdfast.faults.guards import BlastRadius
+from holdfast.faults.intents import ByItself, ByPatch, ClusterRecords, Intent, Remedy
 from holdfast.faults.proof import FaultFailed
 from holdfast.faults.stop import StopMonitor
+from holdfast.findings.finding import Finding
 from holdfast.kube.admission import NotAdmitted, denial_message, raise_only_denials, skip_if_denied
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import ApiError, NotFound
 from holdfast.kube.rbac import Permission
 from holdfast.kube.references import resolve
-from holdfast.observer.install import NAMESPACE
 from holdfast.observer.run import ObserverError
 from holdfast.profiles.observer import OWN_IMAGE
 
@@ -52,6 +54,7 @@ class Fault(Protocol):
       A pod outside the fault's namespace is named <namespace>/<name>.
     - `aimed_at`: the names of the pods or workloads that it acts on, if it has none of those attributes.
     - `unstoppable`: why a stop condition could not end it early.
+    - `risks`: findings that say why its targets will not come back by themselves.
     - `corrected_within`: seconds for the system to correct a fault that has no duration, before the janitor does.
     """
 
@@ -99,6 +102,13 @@ class NeedsArming(Protocol):
 
     def arm(self, cluster: Cluster, image: str) -> None:
         """Prepare the fault, given the observer's image. Raise as `inject` does, or Skipped without a permission."""
+
+
+@runtime_checkable
+class AwaitsMoment(Protocol):
+    """A fault whose `arm` ends by calling `timing`, which a step may set to wait for the right moment."""
+
+    timing: Callable[[], None]
 
 
 @runtime_checkable
@@ -168,7 +178,7 @@ class Injection:
     """
 
     fault: Fault
-    intent: str  # the name of its record in the cluster
+    intent: str  # the name of its record
     original: str  # the target's state before the fault
     proof: str
     before: str
@@ -179,22 +189,57 @@ class Injection:
     remedies: Sequence[Remedy] = field(default=(), compare=False, kw_only=True)  # as the intent lists them
 
 
+class FaultGuards(Protocol):
+    """A platform's safety checks. They change nothing, and raise Refusal or Skipped."""
+
+    def check_supported(self, fault: object) -> None:
+        """Check that the fault was written for this platform."""
+
+    def check_other_namespaces(self, namespace: str, blast_radius: BlastRadius) -> object:
+        """Check that the fault reaches nothing that belongs to another team."""
+
+    def check(
+        self,
+        namespace: str,
+        permissions: Sequence[Permission],
+        *,
+        alongside: bool = False,
+        reach: BlastRadius | None = None,
+    ) -> None:
+        """Check that a fault is allowed now. `alongside` allows a second one, and a degraded system."""
+
+
+class FaultRecords(Protocol):
+    """Stores the intents of a run where they outlive it."""
+
+    def write(self, intent: Intent) -> None:
+        """Store an intent. The fault must not be injected if this raises."""
+
+    def remove(self, name: str) -> None:
+        """Delete the intent of a fault whose revert has been verified."""
+
+
 class FaultRunner:
     """Injects and reverts the faults of one run."""
 
     def __init__(
         self,
-        cluster: Cluster,
-        guards: Guards,
+        client: Any,
+        guards: FaultGuards,
         run: str,
         check_lease: Callable[[], None] = lambda: None,
         image: str = OWN_IMAGE,
         *,
         in_worker: bool = False,
         stop: StopMonitor | None = None,
+        records: FaultRecords | None = None,
     ) -> None:
-        """Set `in_worker` if other workers of the run may have faults open in other namespaces."""
-        self._cluster = cluster
+        """`client` is passed to the methods of each fault. On Kubernetes it is the `Cluster`, which keeps the records.
+
+        Set `in_worker` if other workers of the run may have faults open in other namespaces.
+        """
+        self._client = client
+        self._records = records or ClusterRecords(client)
         self._guards = guards
         self._run = run
         self._check_lease = check_lease
@@ -208,8 +253,9 @@ class FaultRunner:
         """Raise Refusal unless the guards would allow a first fault in this namespace, whatever its target."""
         self._guards.check(namespace, [])
 
-    def check_other_namespaces(self, fault: Fault) -> None:
-        """Raise Skipped or Refusal, as `inject` would, if the fault reaches another namespace that it may not hit."""
+    def check_reach(self, fault: Fault) -> None:
+        """Raise Skipped or Refusal, as `inject` would, if the fault is for another platform or another team's pods."""
+        self._guards.check_supported(fault)
         self._guards.check_other_namespaces(fault.namespace, blast_radius_of(fault))
 
     def inject(
@@ -239,15 +285,15 @@ class FaultRunner:
         try:
             for marker in marking:
                 marker.mark(mark_before)  # no verdict is possible without this mark, so an error aborts the fault
-            with self._stop.injecting(fault, self._cluster) as cluster:
+            with self._stop.injecting(fault, self._client) as client:
                 with self._detecting_foreign_revert(fault), skip_if_denied(_describe_fault(fault)):
-                    fault.inject(cluster)
+                    fault.inject(client)
                 self._stop.mark_injected(fault)
                 _mark_if_reachable(marking, mark_after)
                 self._postpone_janitor(intent, SYSTEM_CLOCK.now() - started)
                 _reject_if_reverted(self._reverted_objects(fault))  # there would be no proof to wait for
                 with self._detecting_foreign_revert(fault):
-                    proof = fault.verify_injected(cluster, within)
+                    proof = fault.verify_injected(client, within)
         except BaseException as error:
             self._clean_up_failed_injection(fault, intent, within)
             if isinstance(error, Exception):
@@ -273,9 +319,9 @@ class FaultRunner:
     def end(self, injection: Injection, marking: Sequence[Marker] = (), *, within: float = 60.0) -> str:
         """Revert a fault and delete its intent. Return the evidence that it is over."""
         self._revert(injection.fault, injection.remedies)
-        proof = injection.fault.verify_reverted(self._cluster, within)
+        proof = injection.fault.verify_reverted(self._client, within)
         _mark_if_reachable(marking, injection.ended)
-        intents.remove(self._cluster, injection.intent)
+        self._records.remove(injection.intent)
         self.open.remove(injection)
         self._disarm(injection.fault)
         return proof
@@ -291,6 +337,13 @@ class FaultRunner:
             for injection in self.open:
                 stack.callback(end, injection)
         return proofs
+
+    def start_exited(self) -> Sequence[Finding]:
+        """Start the instances that have exited since the first fault, and that their platform will never start.
+
+        Return a finding for each. Kubernetes has none: its controllers start every pod.
+        """
+        return ()
 
     def require_faults_in_effect(self) -> None:
         """Raise Refusal if another actor, such as a GitOps controller, has reverted an open fault early."""
@@ -309,12 +362,13 @@ class FaultRunner:
     def _check_fault(self, fault: Fault, *, alongside: bool) -> str:
         """Raise unless the fault is allowed now. Return a description of its target's state."""
         self._check_lease()
+        self._guards.check_supported(fault)
         self._stop.check_before_fault(fault)
         self._guards.check(
             fault.namespace, fault.required_permissions(), alongside=alongside, reach=blast_radius_of(fault)
         )
         try:
-            return fault.precheck(self._cluster)
+            return fault.precheck(self._client)
         except NotFound as error:
             message = f"The fault's target does not exist: {fault.target}."
             raise unsafe_target(message, "It may just have been replaced. Run the scenario again.") from error
@@ -324,9 +378,9 @@ class FaultRunner:
         with skip_if_denied(_describe_fault(fault)):
             if isinstance(fault, SupportsDryRun):
                 with raise_only_denials():
-                    fault.rehearse(self._cluster.dry())
+                    fault.rehearse(self._client.dry())
             if isinstance(fault, NeedsArming):
-                fault.arm(self._cluster, self._image)
+                fault.arm(self._client, self._image)
 
     def _make_intent(self, fault: Fault, number: int, original_state: str, duration: float) -> Intent:
         """Build the record that tells the janitor when and how to revert the fault."""
@@ -344,14 +398,13 @@ class FaultRunner:
         """Add the object's managedFields to a patch, so that the revert can restore who owns each field."""
         if not isinstance(remedy, ByPatch) or remedy.owners is not None:
             return remedy
-        metadata = self._cluster.get(remedy.kind, remedy.name, remedy.namespace)["metadata"]
+        metadata = self._client.get(remedy.kind, remedy.name, remedy.namespace)["metadata"]
         return replace(remedy, owners=metadata.get("managedFields", []))
 
     def _write_intent(self, fault: Fault, intent: Intent) -> None:
-        """Store the fault's record in the cluster. If admission control denies that, undo the fault's preparation."""
+        """Store the fault's record. If admission control denies that, undo the fault's preparation."""
         try:
-            with skip_if_denied("the record of a fault", NAMESPACE):
-                intents.write(self._cluster, intent)
+            self._records.write(intent)
         except NotAdmitted:
             self._disarm(fault)
             raise
@@ -364,7 +417,7 @@ class FaultRunner:
         A patch has no timer of its own, and its duration counts from now, so the janitor would otherwise be too early.
         """
         if injection_s > _QUICK_INJECTION_S and any(isinstance(remedy, ByPatch) for remedy in intent.remedies):
-            intents.postpone(self._cluster, intent, injection_s)
+            intents.postpone(self._client, intent, injection_s)
 
     @contextlib.contextmanager
     def _detecting_foreign_revert(self, fault: Fault) -> Iterator[None]:
@@ -381,9 +434,9 @@ class FaultRunner:
         """Return the names of the patched objects that no longer have the fault."""
         try:
             if isinstance(fault, DetectsForeignRevert):
-                return fault.undone(self._cluster)
+                return fault.undone(self._client)
             patches = [remedy for remedy in fault.remedies() if isinstance(remedy, ByPatch)]
-            return [patch.name for patch in patches if patch.is_done(self._cluster)]
+            return [patch.name for patch in patches if patch.is_done(self._client)]
         except ApiError:  # the next API call will report the error
             return []
 
@@ -392,7 +445,7 @@ class FaultRunner:
     def _revert(self, fault: Fault, remedies: Sequence[Remedy]) -> None:
         """Revert the fault, and give the patched fields back to their original field managers."""
         try:
-            self._stop.revert(fault, self._cluster)
+            self._stop.revert(fault, self._client)
         except ApiError as error:
             if message := denial_message(error):  # the policy may be newer than the dry run
                 headline = f"The cluster has denied the revert of {fault.target}, so that fault is still in effect."
@@ -405,20 +458,20 @@ class FaultRunner:
         # The fault of a team's step or plugin restores only the values, so restore the fields' owners here.
         for remedy in remedies:
             if isinstance(remedy, ByPatch):
-                remedy.apply(self._cluster, values=False)
+                remedy.apply(self._client, values=False)
 
     def _disarm(self, fault: Fault) -> None:
         """Remove what the fault's `arm` step prepared, if the fault supports that."""
         if isinstance(fault, NeedsDisarming):
-            fault.disarm(self._cluster)
+            fault.disarm(self._client)
 
     def _clean_up_failed_injection(self, fault: Fault, intent: Intent, within: float) -> None:
         """Try to revert the fault. If that fails too, its intent stays for the janitor."""
         with contextlib.suppress(Exception):
             self._revert(fault, intent.remedies)
             if getattr(fault, "defective", False) or isinstance(fault, NeedsDisarming):
-                fault.verify_reverted(self._cluster, within)
-            intents.remove(self._cluster, intent.name)
+                fault.verify_reverted(self._client, within)
+            self._records.remove(intent.name)
             self._disarm(fault)
 
 

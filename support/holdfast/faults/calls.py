@@ -16,6 +16,7 @@ from holdfast.faults.proof import FaultFailed, wait_for_evidence
 from holdfast.faults.spec import EXEC_IN_PODS, BaseFault, FaultSpec
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import NotFound
+from holdfast.kube.execution import ExecResult
 
 _NO_PLAN = "none"
 
@@ -94,12 +95,15 @@ class ProxyFault(BaseFault):
 
     def _run_plan_command(self, cluster: Cluster, plan: str = "", seconds: str = "") -> str:
         """Return the route's current fault plan in the proxy, after setting it to `plan` if that is given."""
-        result = execute(cluster, self.proxy, self._plan_command(plan, seconds))
+        result = self._execute(cluster, self._plan_command(plan, seconds))
         if result.code:
             raise FaultFailed(
                 f"could not configure the fault proxy {self.proxy} for {self.target}: {result.stderr.strip()}"
             )
         return result.stdout.strip()
+
+    def _execute(self, cluster: Cluster, command: Sequence[str]) -> ExecResult:
+        return execute(cluster, self.proxy, command)
 
     def _plan_command(self, plan: str, seconds: str = "") -> list[str]:
         """Return the command that sets and prints the route's fault plan inside the proxy's container."""

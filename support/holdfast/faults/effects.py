@@ -39,6 +39,7 @@ FREEZES_CONTAINER = Effects(silences_server=True, freezes_processes=True, spares
 STARVES_CPU = replace(FREEZES_CONTAINER, may_trigger_autoscaler=True)
 MAY_CRASH_CONTAINER = Effects()  # it gets errors, such as those of a full disk, and may exit
 CRASHES_CONTAINER = Effects(stops_server=True, spares_other_containers=True)
+STOPS_CONTAINER = replace(CRASHES_CONTAINER, sends_sigterm=True)
 EXHAUSTS_MEMORY = Effects(stops_server=True, may_trigger_autoscaler=True)
 
 # The pod is replaced.

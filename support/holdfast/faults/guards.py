@@ -11,6 +11,7 @@ from itertools import chain
 
 from holdfast.base.errors import ExitCode, Refusal, Skipped, unsafe_target
 from holdfast.faults import intents
+from holdfast.faults.intents import Intent
 from holdfast.faults.lease import janitor_of
 from holdfast.faults.opt_ins import why_not_allowed
 from holdfast.kube import Json
@@ -102,6 +103,9 @@ class Guards:
             code = cause.exit_code if cause.exit_code == ExitCode.MISSING_RIGHT else ExitCode.UNSAFE_TARGET
             raise Refusal(f"The safety checks could not be completed ({error}).", cause.remedy, code) from error
 
+    def check_supported(self, fault: object) -> None:
+        """Accept any fault: those of teams and plugins are written for Kubernetes."""
+
     def check_cluster_and_namespace(self, namespace: str) -> None:
         """Raise Refusal unless faults may be injected and recorded in this cluster and namespace.
 
@@ -153,7 +157,7 @@ class Guards:
         for affected_namespace in dict.fromkeys([namespace, *pod_namespaces]):
             if affected_namespace:
                 self._check_namespace(affected_namespace)
-        self._check_duration_and_duplicates(blast_radius)
+        check_duration_and_duplicates(blast_radius)
         own_namespace = self.system or namespace
         namespace_by_part = dict.fromkeys(self.parts, own_namespace)
         namespace_by_part.update({name: part.namespace for name, part in self.shared.items()})
@@ -253,18 +257,6 @@ class Guards:
                 ExitCode.MISSING_RIGHT,
             )
 
-    def _check_duration_and_duplicates(self, blast_radius: BlastRadius) -> None:
-        """Raise Refusal if the fault's duration is out of range, or if it lists a pod twice."""
-        if not (math.isfinite(blast_radius.seconds) and 0 <= blast_radius.seconds <= MAX_FAULT_DURATION_S):
-            raise unsafe_target(
-                f"A fault of {blast_radius.seconds:g} s at {blast_radius.target} is not allowed.",
-                f"Use a duration of at most {MAX_FAULT_DURATION_S:g} s.",
-            )
-        if (blast_radius.nodes or len(blast_radius.pods) > 1) and len(set(blast_radius.pods)) != len(blast_radius.pods):
-            raise unsafe_target(
-                f"A pod is named twice in the fault's target, {blast_radius.target}.", "Name each pod once."
-            )
-
     def _check_active_faults(self, namespace: str, alongside: bool, blast_radius: BlastRadius) -> None:
         """Raise Refusal if an active fault conflicts with the new one, or if too many are active.
 
@@ -273,23 +265,7 @@ class Guards:
         active = intents.read_all(self.cluster)
         if namespace:
             active = [intent for intent in active if not intents.is_in_other_namespace(intent, self.run, namespace)]
-        for intent in active:
-            same_target = blast_radius.target and intent.target == blast_radius.target
-            if alongside and intent.run == self.run and not same_target:
-                continue
-            raise Refusal(
-                f"Another fault is still active: {intent.kind} at {intent.target}, from run {intent.run}.",
-                "Wait until it is over, or end it now: holdfast halt",
-                ExitCode.CONFLICT,
-            )
-        # Stepped load counts as one fault, however many steps it has.
-        count = len({intent.kind if intent.kind == LOAD_FAULT_KIND else intent.name for intent in active})
-        if count >= _MAX_ACTIVE_FAULTS:
-            raise Refusal(
-                f"{count} faults are already active, and no more are allowed at once.",
-                "End some of them first.",
-                ExitCode.CONFLICT,
-            )
+        check_no_conflict(active, self.run, blast_radius, alongside=alongside)
 
     def _check_janitor(self, alongside: bool) -> None:
         """Raise Refusal unless the janitor could revert the fault if this process died."""
@@ -399,7 +375,7 @@ class Guards:
         if blast_radius.nodes and not self.destructive:
             raise unsafe_target(
                 f"The profile does not allow node faults ({', '.join(blast_radius.nodes)}).",
-                "To allow them on a test cluster, remove lacks.destructive from the profile.",
+                "To allow them on a test system, remove lacks.destructive from the profile.",
             )
         if blast_radius.target and not (blast_radius.nodes or blast_radius.pods or self.destructive):
             raise unsafe_target(
@@ -416,11 +392,7 @@ class Guards:
             return
         for part_name in _targeted_pods_by_part(namespace, pods_by_part, blast_radius):
             spared = [pod for pod in pods_by_part[part_name] if not _is_targeted(namespace, pod, blast_radius)]
-            if not any(map(self._is_stable, spared)):
-                raise unsafe_target(
-                    f"The fault would leave {part_name} without a healthy pod, and the profile does not allow that.",
-                    "To allow it on a test system, remove lacks.destructive from the profile.",
-                )
+            require_healthy_survivor(part_name, has_survivor=any(map(self._is_stable, spared)))
 
     def _is_stable(self, pod: Json) -> bool:
         """Return whether the pod is Ready and not in a crash loop, in which it would be Ready only for moments."""
@@ -439,6 +411,49 @@ class Guards:
         raise unsafe_target(
             f"The pod {name} in {namespace} belongs to none of the profile's workloads.",
             "Add its workload to the profile, or target another pod.",
+        )
+
+
+def check_duration_and_duplicates(blast_radius: BlastRadius) -> None:
+    """Raise Refusal if the fault's duration is out of range, or if it lists a pod twice."""
+    if not (math.isfinite(blast_radius.seconds) and 0 <= blast_radius.seconds <= MAX_FAULT_DURATION_S):
+        raise unsafe_target(
+            f"A fault of {blast_radius.seconds:g} s at {blast_radius.target} is not allowed.",
+            f"Use a duration of at most {MAX_FAULT_DURATION_S:g} s.",
+        )
+    if (blast_radius.nodes or len(blast_radius.pods) > 1) and len(set(blast_radius.pods)) != len(blast_radius.pods):
+        raise unsafe_target(
+            f"A pod is named twice in the fault's target, {blast_radius.target}.", "Name each pod once."
+        )
+
+
+def check_no_conflict(active: Sequence[Intent], run: str, blast_radius: BlastRadius, *, alongside: bool) -> None:
+    """Raise Refusal if one of the `active` faults conflicts with a new one of this run, or if there are too many."""
+    for intent in active:
+        same_target = blast_radius.target and intent.target == blast_radius.target
+        if alongside and intent.run == run and not same_target:
+            continue
+        raise Refusal(
+            f"Another fault is still active: {intent.kind} at {intent.target}, from run {intent.run}.",
+            "Wait until it is over, or end it now: holdfast halt",
+            ExitCode.CONFLICT,
+        )
+    # Stepped load counts as one fault, however many steps it has.
+    count = len({intent.kind if intent.kind == LOAD_FAULT_KIND else intent.name for intent in active})
+    if count >= _MAX_ACTIVE_FAULTS:
+        raise Refusal(
+            f"{count} faults are already active, and no more are allowed at once.",
+            "End some of them first.",
+            ExitCode.CONFLICT,
+        )
+
+
+def require_healthy_survivor(part_name: str, *, has_survivor: bool) -> None:
+    """Raise Refusal if a fault would leave a workload without a healthy pod. This applies under `lacks.destructive`."""
+    if not has_survivor:
+        raise unsafe_target(
+            f"The fault would leave {part_name} without a healthy pod, and the profile does not allow that.",
+            "To allow it on a test system, remove lacks.destructive from the profile.",
         )
 
 

@@ -95,6 +95,7 @@ def _apply_remedy(cluster: Cluster, node_faults: NodeFaults | None, remedy: Reme
         SYSTEM_CLOCK.sleep(_CONTROLLER_DELAY_S)
         remedy.apply(cluster)
         return True, f"deleted the defective pods with the labels {remedy.among or remedy.labels}"
+    assert isinstance(remedy, InContainer)  # only a Docker daemon stores the other kind
     return _run_revert_command(cluster, remedy)
 
 

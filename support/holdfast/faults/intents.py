@@ -12,6 +12,7 @@ from typing import Any
 
 from holdfast.faults.janitor_agent import removing, restoring
 from holdfast.kube import Json
+from holdfast.kube.admission import skip_if_denied
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import Conflict
 from holdfast.kube.kinds import kind_of
@@ -193,8 +194,21 @@ class _NamespaceClient:
         self.cluster.delete(kind, name, self.namespace, grace=removing.GRACE_S if kind == removing.PODS else None)
 
 
+@dataclass(frozen=True, slots=True)
+class ByDocker:
+    """A revert step on Docker Compose. `action` is a key of the table in platforms/compose/faults/reverting.py."""
+
+    action: str
+    container: str  # its id, or the name of one of holdfast's helpers
+    arguments: Json = field(default_factory=dict)
+
+    def data(self) -> Json:
+        """Return this revert step as it is stored in the fault's record."""
+        return {"by": "docker", **asdict(self)}
+
+
 # One step of a fault's revert. Unlike the remedy in an error message, holdfast carries it out itself.
-Remedy = InContainer | ByPlatform | ByPatch | ByDeletion | ByJob | ByRemoval | ByItself
+Remedy = InContainer | ByPlatform | ByPatch | ByDeletion | ByJob | ByRemoval | ByDocker | ByItself
 
 
 @dataclass(frozen=True, slots=True)
@@ -223,6 +237,20 @@ class Intent:
                 "revert": json.dumps([remedy.data() for remedy in self.remedies], indent=1),
             },
         }
+
+
+@dataclass(frozen=True, slots=True)
+class ClusterRecords:
+    """Stores intents as ConfigMaps."""
+
+    cluster: Cluster
+
+    def write(self, intent: Intent) -> None:
+        with skip_if_denied("the record of a fault", NAMESPACE):
+            write(self.cluster, intent)
+
+    def remove(self, name: str) -> None:
+        remove(self.cluster, name)
 
 
 def intent_name(run: str, number: int, namespace: str = "") -> str:
@@ -269,11 +297,11 @@ def _parse_intent(config_map: Json) -> Intent:
         target=data.get("target", ""),
         original=data.get("original", ""),
         seconds=float(data.get("seconds", 0)),
-        remedies=[_parse_remedy(convert_revert_step(step)) for step in json.loads(data.get("revert", "[]"))],
+        remedies=[parse_remedy(convert_revert_step(step)) for step in json.loads(data.get("revert", "[]"))],
     )
 
 
-def _parse_remedy(step: Json) -> Remedy:
+def parse_remedy(step: Json) -> Remedy:
     """Parse one revert step from the JSON in a fault's record."""
     if step["by"] == "removal":
         removal = step["removal"]
@@ -290,4 +318,6 @@ def _parse_remedy(step: Json) -> Remedy:
         return ByDeletion(step["namespace"], step["labels"], marks=tuple(step["marks"]), among=step["among"])
     if step["by"] == "job":
         return ByJob(step["namespace"], step["name"])
+    if step["by"] == "docker":
+        return ByDocker(step["action"], step["container"], step["arguments"])
     return ByItself(step.get("why", ""))

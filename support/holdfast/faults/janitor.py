@@ -67,7 +67,7 @@ def ensure(
                 raise
             _wait_until_ready(installation.instance, within)
     with skip_if_denied("the janitor's Role"):
-        _apply_rbac(cluster, _role(system_namespace, rollout_kinds))
+        _apply_rbac(cluster, _role(system_namespace, rollout_kinds, patches_pods=_may_patch(cluster, system_namespace)))
     with contextlib.suppress(Forbidden):  # a run with node faults has already checked this permission
         _apply_rbac(cluster, _node_reader_role() if node_faults else [])
     return name
@@ -81,7 +81,8 @@ def guest_role_name(system_namespace: str) -> str:
 def grant_guest_role(cluster: Cluster, system_namespace: str, namespace: str, rollout_kinds: Collection[str]) -> None:
     """Let the janitor revert faults in another namespace of the profile. Raise Skipped or ApiError."""
     with skip_if_denied("the janitor's Role"):
-        _apply_rbac(cluster, _role(namespace, rollout_kinds, guest_role_name(system_namespace)))
+        name = guest_role_name(system_namespace)
+        _apply_rbac(cluster, _role(namespace, rollout_kinds, name, patches_pods=_may_patch(cluster, namespace)))
 
 
 def grant_removal_role(cluster: Cluster, removal: intents.ByRemoval) -> None:
@@ -178,7 +179,14 @@ def _is_up_to_date(cluster: Cluster, manifest: dict[str, Any]) -> bool:
     )
 
 
-def _role(namespace: str, rollout_kinds: Collection[str] = (), name: str = ROLE_NAME) -> list[dict[str, Any]]:
+def _may_patch(cluster: Cluster, namespace: str) -> bool:
+    """Return whether this account may patch pods. It can grant the janitor only what it has itself."""
+    return cluster.allowed("patch", "pods", namespace)
+
+
+def _role(
+    namespace: str, rollout_kinds: Collection[str] = (), name: str = ROLE_NAME, *, patches_pods: bool = False
+) -> list[dict[str, Any]]:
     """Return the Role and RoleBinding that let the janitor exec into pods, and patch workloads and NetworkPolicies."""
     rules = [
         {"apiGroups": [""], "resources": ["pods"], "verbs": ["get", "list"]},
@@ -191,6 +199,8 @@ def _role(namespace: str, rollout_kinds: Collection[str] = (), name: str = ROLE_
     ]
     if "StatefulSet" in rollout_kinds:  # which never replaces a pod that cannot start
         rules.append({"apiGroups": [""], "resources": ["pods"], "verbs": ["delete"]})
+    if patches_pods:  # to restore the image of a pod that is held down
+        rules.append({"apiGroups": [""], "resources": ["pods"], "verbs": ["patch"]})
     if "DaemonSet" in rollout_kinds:
         rules.append({"apiGroups": ["apps"], "resources": ["daemonsets"], "verbs": ["get", "patch"]})
     return _role_with_binding("Role", rules, namespace=namespace, name=name)

@@ -15,6 +15,7 @@ from holdfast.faults.copies.fault import RestoredCopyFault
 from holdfast.faults.crashes import PodsKilled, ProcessesKilled
 from holdfast.faults.drain import NodeDrained
 from holdfast.faults.effects import Effects
+from holdfast.faults.held_down import PodsHeldDown
 from holdfast.faults.load import LoadSpikeFault
 from holdfast.faults.node_agent.dependency import DependencyDisturbed
 from holdfast.faults.node_agent.effects import ContainersFrozen, PacketsDelayed, PodsCutOff, VolumesFilled
@@ -63,12 +64,16 @@ class Means:
 
         A store or plugin may have its own version of a mechanism, with another kind but with the same effects.
         """
-        if fault.kind in self.kinds:
-            return True
-        if fault.kind in _SPEC_BY_KIND:
-            return False
         spec = spec_of(fault)
+        if fault.kind in self.kinds or (spec and self.includes(spec)):
+            return True
+        if fault.kind in _SPEC_BY_KIND or (spec and spec.stands_for):
+            return False
         return spec is None or any(spec.effects == own.effects for own in self.specs)
+
+    def includes(self, spec: FaultSpec) -> bool:
+        """Return whether the faults with this record are of one of its kinds, or stand for one on their platform."""
+        return not {spec.kind, *spec.stands_for}.isdisjoint(self.kinds)
 
 
 def spec_of(fault: Fault) -> FaultSpec | None:
@@ -108,6 +113,7 @@ PARTITION = Means.of(PodsCutOff.spec, PolicyPartition.spec)
 # Workloads
 SCALE_DOWN = Means.of(ScaledDown.spec, mechanism="API (scale down)")
 STOP_ONE = Means.of(ScaledDown.spec, *FREEZE.specs, mechanism="API (scale down by one) or exec (SIGSTOP)")
+HOLD_DOWN = Means.of(PodsHeldDown.spec)
 RESIZE = Means.of(ReplicasSet.spec)
 RELEASE = Means.of(RolloutFault.spec)
 

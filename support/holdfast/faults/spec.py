@@ -35,6 +35,7 @@ class FaultSpec:
     opt_in: OptIn | None = None
     # Sends the fault's API requests as dry runs, so that `holdfast profile check` learns what admission control denies.
     dry_run: Callable[[DryRunner, DryRunTarget], None] | None = None
+    stands_for: tuple[str, ...] = ()  # off Kubernetes: the other kinds of fault in whose place it is injected
 
 
 class _Namespaced(Protocol):

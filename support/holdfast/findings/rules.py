@@ -665,11 +665,11 @@ def _would_patch_spread(workload: WorkloadView, topology_key: str) -> bool:
 
 # --- Volumes ---
 
-COPY_FIRST = "This EMPTIES the store, so save its data first: a new PersistentVolumeClaim begins empty."
+COPY_FIRST = "This EMPTIES the store, so save its data first: a new volume begins empty."
 NO_VOLUME = Rule(
     "data-not-on-volume",
     summary="the data directory is not on a PersistentVolumeClaim",
-    fix=f"{COPY_FIRST} Put the data directory on one.",
+    fix=f"{COPY_FIRST} Put the data directory on a persistent volume.",
     stops=Stops.OUTAGE,
     chart_values={
         "bitnami-redis-master": {"master": {"persistence": {"enabled": True}}},

@@ -53,14 +53,22 @@ def describe_write_estimates(profile: Profile) -> list[str]:
             estimates.setdefault(
                 (site_name, background.job), (maximum, typical, _cleanup_warning(profile, site_name, job))
             )
-    if not estimates:
-        return []
-    report = [
-        "Records that one scenario writes (`most_journeys` limits them; twice as many if it cuts a node's power):"
-    ]
+    report = []
     for (site_name, text), (maximum, typical, warning) in estimates.items():
         report.append(f'  {site_name}, "{text}": at most {maximum}, usually about {typical}{warning}')
-    return report
+    for name, client in profile.clients.items():
+        if not client.read_only:
+            report.append(f'  the client "{name}": at most {max_attempts}{_client_warning(profile, name)}')
+    heading = "Records that one scenario writes (`most_journeys` limits them; twice as many if it cuts a node's power):"
+    return [heading, *report] if report else []
+
+
+def _client_warning(profile: Profile, name: str) -> str:
+    if profile.clients[name].undone_by:
+        return ""
+    if name in profile.allow.test_data:
+        return "; nothing removes them"
+    return "; nothing removes them, so a run refuses this client without `read_only` or `allow.test_data`"
 
 
 def max_records_per_attempt(journey: Script) -> int:

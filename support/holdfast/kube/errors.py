@@ -12,6 +12,8 @@ from holdfast.base.waiting import ClusterConnectionError
 class ApiError(Exception):
     """A Kubernetes API call failed, in the API server or on the way to or from it."""
 
+    refusal: Refusal | None = None  # set by another platform, whose errors need another remedy
+
     def __init__(self, status: int, reason: str, message: str, causes: Mapping[str, str] | None = None) -> None:
         summary = f"{reason} ({status})" if status else reason
         super().__init__(f"{summary}: {message}" if message else summary)
@@ -60,6 +62,8 @@ class TruncatedResponse(Unreachable):
 
 def refusal_for(error: ApiError) -> Refusal:
     """Return the error that ends a command after a failed API call. Only 401 and 403 are a matter of permissions."""
+    if error.refusal:
+        return error.refusal
     cause = " ".join(str(error).split()).rstrip(".")
     if isinstance(error, NotKubernetes):
         remedy = "Check the proxy or gateway in front of it, HTTPS_PROXY and NO_PROXY."

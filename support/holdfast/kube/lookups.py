@@ -45,6 +45,11 @@ def stored_certificates(cluster: Cluster, reference: str, namespace: str) -> lis
     pem = stored_text(cluster, "secrets", reference, namespace)
     if not pem:
         pem = stored_text(cluster, "configmaps", reference, namespace)
+    return certificates_in(pem)
+
+
+def certificates_in(pem: str) -> list[str]:
+    """Return the PEM certificates in a text, or [] if any is invalid."""
     certificates = re.findall(r"-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----", pem)
     try:
         ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT).load_verify_locations(cadata="\n".join(certificates))

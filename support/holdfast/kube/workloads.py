@@ -123,7 +123,7 @@ def claims_of(pod: Json) -> dict[str, str]:
 
 def mounts_only_ephemeral(pod: Json, container: str) -> bool:
     """Return whether a container has no volume that outlives its pod."""
-    return not any(mount["name"] in _durable_volumes(pod) for mount in _volume_mounts(pod, container))
+    return not any(mount["name"] in durable_volumes(pod) for mount in _volume_mounts(pod, container))
 
 
 def _volume_mounts(pod: Json, container: str) -> Iterator[Json]:
@@ -138,10 +138,10 @@ def outlives_pod(pod: Json, container: str, directory: str) -> bool:
     if not directory:
         return not mounts_only_ephemeral(pod, container)
     mount = mount_containing(pod, container, directory)
-    return mount is not None and mount["name"] in _durable_volumes(pod)
+    return mount is not None and mount["name"] in durable_volumes(pod)
 
 
-def _durable_volumes(pod: Json) -> set[str]:
+def durable_volumes(pod: Json) -> set[str]:
     """Return the names of a pod's volumes whose data survives the pod's deletion."""
     ephemeral_types = {"emptyDir", "ephemeral", "configMap", "secret", "projected", "downwardAPI"}
     return {volume["name"] for volume in pod["spec"].get("volumes", []) if ephemeral_types.isdisjoint(volume)}

@@ -47,6 +47,7 @@ _ITS_STORE = "its store"  # the one that the step's arguments name
 STEPS = {
     "customers_are_doing": (Role.TRAFFIC, CUSTOMERS),
     "somebody_keeps_doing": (Role.TRAFFIC, CUSTOMERS),
+    "client_is_repeated": (Role.TRAFFIC, CUSTOMERS),
     "customers_order_work": (Role.TRAFFIC, CUSTOMERS),
     "data_is_saved": (Role.TRAFFIC, _ITS_STORE),
     "messages_are_sent": (Role.TRAFFIC, _ITS_STORE),
@@ -169,6 +170,8 @@ class TrafficPlan:
         for step in self.with_role(Role.TRAFFIC):
             if step.stream != CUSTOMERS:
                 continue
+            if client := self.profile.clients.get(step.arguments.get("client", "")):
+                return bool(client.confirmed_by)
             if "doing" not in step.arguments:  # the step names its actions
                 return True
             if step.arguments["doing"] in JOURNEY_KINDS and self.profile.web and self.profile.site.has_write:

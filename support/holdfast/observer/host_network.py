@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import errno
 import re
+import socket
 import threading
 import time
 from collections.abc import Callable, Sequence
@@ -17,6 +18,7 @@ _BEAT_S = 0.5  # between two calls to the API server
 _LATE_S = 0.75  # beyond the shortest heartbeat interval: TCP resends a lost SYN after a second
 _SILENT_S = 1.0  # shorter gaps between the website's responses are ignored: no request times out sooner
 _LOCAL_ERRNOS = {errno.ENETDOWN, errno.ENETUNREACH, errno.EADDRNOTAVAIL, errno.EMFILE, errno.ENFILE, errno.ENOBUFS}
+_NO_SUCH_NAME = {socket.EAI_NONAME, socket.EAI_NODATA}  # DNS has responded, so customers get the same response
 
 
 class HostNetwork:
@@ -82,13 +84,17 @@ class HostNetwork:
     def record_failure(self, at: float, error: str) -> None:
         """Record that a request to the website got no response, and check whether this machine is to blame.
 
-        It is if `error` shows a DNS failure or a local error such as "network is down", or if the Kubernetes API server
-        is unreachable too.
+        It is if `error` shows that DNS did not respond or a local error such as "network is down", or if the Kubernetes
+        API server is unreachable too.
         """
         errnos = [int(code) for code in re.findall(r"\[Errno (-?\d+)\]", error)]  # those of DNS are negative
-        if self._beats and at > self._beats[0] and errnos and all(code < 0 or code in _LOCAL_ERRNOS for code in errnos):
+        if self._beats and at > self._beats[0] and errnos and all(map(_is_local, errnos)):
             self._confirmed_problem = self._confirmed_problem or f"it could not send a request ({error})"
         self._ongoing_problem = self._describe_shared_outage(at)
+
+
+def _is_local(code: int) -> bool:
+    return code in _LOCAL_ERRNOS or (code < 0 and code not in _NO_SUCH_NAME)
 
 
 def _seconds_without_heartbeat(beats: Sequence[float], now: float, since: float, until: float) -> float:

@@ -1,7 +1,7 @@
 """Tracks test data that a run may leave in an application. It is recorded up front, so that later runs can report it.
 
-There is one ConfigMap with a fixed name for each profile's namespace, because an account for harmless scenarios may
-neither list nor delete ConfigMaps.
+A `LeftoverBook` holds the records of one system. On Kubernetes, it is a ConfigMap with a fixed name for each profile's
+namespace, because an account for harmless scenarios may neither list nor delete ConfigMaps.
 """
 
 from __future__ import annotations
@@ -10,7 +10,8 @@ import contextlib
 import json
 import secrets
 import threading
-from collections.abc import Callable, Sequence
+from abc import ABC, abstractmethod
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import asdict, dataclass, field, fields
 from datetime import UTC, datetime
 
@@ -73,22 +74,121 @@ class LeftoverCounter:
         self.count = lambda: (number, number + unknown)
 
 
-class LeftoverTracker:
-    """Keeps the ConfigMap entry about one kind of a scenario's test data up to date, until `close`."""
+class LeftoverBook(ABC):
+    """The records of the test data in one system. Its methods may raise `ApiError` or `OSError`."""
 
-    def __init__(self, cluster: Cluster, namespace: str, run: str, leftover: Leftover, *, counted: bool = True) -> None:
-        self._cluster, self._namespace, self._run, self._counted = cluster.unrecorded(), namespace, run, counted
+    namespace = ""  # for the notices; empty outside Kubernetes
+
+    @abstractmethod
+    def now(self) -> datetime:
+        """Return the time on the clock of the records."""
+
+    @abstractmethod
+    def read_texts(self) -> Mapping[str, str]:
+        """Return each record as JSON, by its key."""
+
+    @abstractmethod
+    def change_texts(self, changes: Mapping[str, str | None]) -> Mapping[str, str]:
+        """Write these records, delete those that are None, and return all."""
+
+    @abstractmethod
+    def live_runs(self, runs: set[str]) -> set[str]:
+        """Return which of these runs are alive."""
+
+    @abstractmethod
+    def open_for(self, run: str) -> None:
+        """Prepare for records of this run. Raise Refusal if the book is not holdfast's own."""
+
+    def records(self) -> dict[str, LeftoverRecord]:
+        """Return the unexpired records by key, oldest first."""
+        records = _parse_records(self.read_texts())
+        return {key: record for key, record in records.items() if not record.has_expired(self.now())}
+
+    def recorded_runs(self) -> set[str]:
+        """Return the ids of the runs, active or not, that may still have test data."""
+        return {record.run for record in self.records().values()}
+
+    def notices(self, own_run: str = "") -> list[str]:
+        """Return a message for each kind of test data that other runs have left behind."""
+        return describe(self.namespace, list(self._abandoned(own_run, lambda _: True).values()))
+
+    def forget(self, predicate: Callable[[LeftoverRecord], bool], own_run: str = "") -> int:
+        """Dismiss the notices about leftover test data that match `predicate`, and return how many.
+
+        The data itself is not deleted. Notices of active runs and of the caller's run (`own_run`) stay.
+        """
+        keys = list(self._abandoned(own_run, predicate))
+        if keys:
+            self.change_texts(dict.fromkeys(keys))
+        return len(keys)
+
+    def write(self, key: str, text: str | None) -> None:
+        """Write one record, or delete it if `text` is None. Then prune expired and excess records."""
+        records = _parse_records(self.change_texts({key: text}))
+        expired = [key for key, record in records.items() if record.has_expired(self.now())]
+        if surplus := list(records)[:-MAX_RECORDS] + expired:
+            self.change_texts(dict.fromkeys(surplus))
+
+    def _abandoned(self, own_run: str, predicate: Callable[[LeftoverRecord], bool]) -> dict[str, LeftoverRecord]:
+        """Return the matching records of finished or killed runs, by key."""
+        runs = {record.run for record in self.records().values() if predicate(record)} - {own_run}
+        if not (ended_runs := runs - self.live_runs(runs)):
+            return {}
+        # Read again: a run may have cleaned up and ended meanwhile.
+        return {key: record for key, record in self.records().items() if record.run in ended_runs and predicate(record)}
+
+
+class ConfigMapBook(LeftoverBook):
+    """The records of one namespace, in a ConfigMap."""
+
+    def __init__(self, cluster: Cluster, namespace: str) -> None:
+        self._cluster = cluster
+        self.namespace = namespace
+        self._name = config_map_name(namespace)
+
+    def now(self) -> datetime:
+        return self._cluster.now()
+
+    def read_texts(self) -> Mapping[str, str]:
+        return find(self._cluster, "configmaps", self._name, NAMESPACE).get("data") or {}
+
+    def change_texts(self, changes: Mapping[str, str | None]) -> Mapping[str, str]:
+        cluster, name, patch = self._cluster, self._name, {"data": dict(changes)}
+        try:
+            body = cluster.patch("configmaps", name, patch, NAMESPACE)
+        except NotFound:
+            if not any(changes.values()):
+                return {}
+            metadata = {"name": name, "labels": {**MANAGED, LABEL: "true"}}
+            with contextlib.suppress(Conflict):  # another worker has just made it
+                cluster.create("configmaps", {"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata}, NAMESPACE)
+            body = cluster.patch("configmaps", name, patch, NAMESPACE)
+        return body.get("data") or {}
+
+    def live_runs(self, runs: set[str]) -> set[str]:
+        return _find_live_runs(self._cluster, runs)
+
+    def open_for(self, run: str) -> None:
+        del run  # its heartbeat shows that it is alive
+        require_not_foreign(self._cluster, "configmaps", self._name, NAMESPACE)
+
+
+class LeftoverTracker:
+    """Keeps the record about one kind of a scenario's test data up to date, until `close`."""
+
+    def __init__(self, book: LeftoverBook, run: str, leftover: Leftover, *, counted: bool = True) -> None:
+        self._book, self._run, self._counted = book, run, counted
         self._description = asdict(leftover.reworded(lambda text: text[:_MAX_TEXT_CHARS]))
         self._key, self.shares = secrets.token_hex(6), list[LeftoverCounter]()
         self._written = (0, 0)
         self.record: LeftoverRecord | None = None  # the latest, also if it could not be written; None if nothing stays
-        with contextlib.suppress(ApiError):  # `write` reports that
-            require_not_foreign(self._cluster, "configmaps", config_map_name(namespace), NAMESPACE)
+        with contextlib.suppress(ApiError, OSError):  # `write` reports that
+            book.open_for(run)
         self._lock, self._closed = threading.Lock(), threading.Event()
         threading.Thread(target=self._refresh_until_closed, name="leftovers", daemon=True).start()
 
     def close(self) -> None:
-        """Stop the background updates, and save the final count of leftover test data in the ConfigMap.
+        """Stop the background updates, and save the final count of leftover test data.
 
         If none is left, delete the entry instead. Raises `ApiError`.
         """
@@ -96,13 +196,13 @@ class LeftoverTracker:
         self.write()
 
     def _refresh_until_closed(self) -> None:
-        """Update the count of test data in the ConfigMap every five seconds until `close`, ignoring API errors."""
+        """Update the count of test data every five seconds until `close`, ignoring API errors."""
         while not self._closed.wait(_RENEW_S):
-            with contextlib.suppress(ApiError):
+            with contextlib.suppress(ApiError, OSError):
                 self.write()
 
     def write(self) -> None:
-        """Save in the ConfigMap how much test data the scenario has not removed yet, if that count has changed.
+        """Save how much test data the scenario has not removed yet, if that count has changed.
 
         At zero, the entry is deleted. After an `ApiError`, the background thread retries within seconds.
         """
@@ -114,14 +214,14 @@ class LeftoverTracker:
             if (least, most) == self._written and not ended:
                 return
             reported = (least, most) if self._counted else (0, 0)
-            at = self._cluster.now().timestamp()
+            at = self._book.now().timestamp()
             record = LeftoverRecord(
                 **self._description, run=self._run, at=at, least=reported[0], most=reported[1], ended=ended
             )
             self.record = record if most else None
-            notice = _format_notice(self._namespace, [record])  # for the janitor's log
+            notice = _format_notice(self._book.namespace, [record])  # for the janitor's log
             text = json.dumps({**asdict(record), "text": notice})
-            _write_record(self._cluster, self._namespace, self._key, text if most else None)
+            self._book.write(self._key, text if most else None)
             self._written = (least, most)
 
 
@@ -132,7 +232,7 @@ def config_map_name(namespace: str) -> str:
 
 def notices(cluster: Cluster, namespace: str, own_run: str = "") -> list[str]:
     """Return a message for each kind of test data that other runs have left behind. Raises `ApiError`."""
-    return describe(namespace, list(_abandoned_records(cluster, namespace, own_run).values()))
+    return ConfigMapBook(cluster, namespace).notices(own_run)
 
 
 def describe(namespace: str, records: Sequence[LeftoverRecord]) -> list[str]:
@@ -141,43 +241,6 @@ def describe(namespace: str, records: Sequence[LeftoverRecord]) -> list[str]:
     for record in records:
         kinds.setdefault((record.place, record.what, record.remedy, record.ended), []).append(record)
     return [_format_notice(namespace, alike) for alike in kinds.values()]
-
-
-def recorded_runs(cluster: Cluster, namespace: str) -> set[str]:
-    """Return the IDs of the runs, active or not, that may still have test data in this namespace.
-
-    Raises `ApiError`.
-    """
-    return {record.run for record in _read_records(cluster, namespace).values()}
-
-
-def forget(cluster: Cluster, namespace: str, predicate: Callable[[LeftoverRecord], bool], own_run: str = "") -> int:
-    """Dismiss the notices about leftover test data that match `predicate`, and return how many.
-
-    The data itself is not deleted. Notices of active runs and of the caller's run (`own_run`) stay. Raises `ApiError`.
-    """
-    keys = list(_abandoned_records(cluster, namespace, own_run, predicate))
-    if keys:
-        cluster.patch("configmaps", config_map_name(namespace), {"data": dict.fromkeys(keys)}, NAMESPACE)
-    return len(keys)
-
-
-def _abandoned_records(
-    cluster: Cluster, namespace: str, own_run: str, predicate: Callable[[LeftoverRecord], bool] = lambda _: True
-) -> dict[str, LeftoverRecord]:
-    """Return the entries about test data that finished or killed runs have left behind, by ConfigMap key.
-
-    Only entries that match `predicate` are included, and none of the caller's run (`own_run`).
-    """
-    runs = {record.run for record in _read_records(cluster, namespace).values() if predicate(record)} - {own_run}
-    if not (ended_runs := runs - _find_live_runs(cluster, runs)):
-        return {}
-    # Read again: a run may have cleaned up and ended meanwhile.
-    return {
-        key: record
-        for key, record in _read_records(cluster, namespace).items()
-        if record.run in ended_runs and predicate(record)
-    }
 
 
 def _find_live_runs(cluster: Cluster, runs: set[str]) -> set[str]:
@@ -197,14 +260,8 @@ def _find_live_runs(cluster: Cluster, runs: set[str]) -> set[str]:
     return alive
 
 
-def _read_records(cluster: Cluster, namespace: str) -> dict[str, LeftoverRecord]:
-    """Return the namespace's unexpired records of leftover test data, by ConfigMap key."""
-    records = _parse_records(find(cluster, "configmaps", config_map_name(namespace), NAMESPACE).get("data") or {})
-    return {key: record for key, record in records.items() if not record.has_expired(cluster.now())}
-
-
-def _parse_records(data: dict[str, str]) -> dict[str, LeftoverRecord]:
-    """Parse a ConfigMap's data into records, oldest first, skipping invalid entries."""
+def _parse_records(data: Mapping[str, str]) -> dict[str, LeftoverRecord]:
+    """Parse the records, oldest first, skipping invalid entries."""
     records = {}
     for key, text in data.items():
         with contextlib.suppress(ValueError, KeyError, TypeError):  # not written by holdfast
@@ -213,24 +270,6 @@ def _parse_records(data: dict[str, str]) -> dict[str, LeftoverRecord]:
                 **{attribute.name: stored[attribute.name] for attribute in fields(LeftoverRecord)}
             )
     return dict(sorted(records.items(), key=lambda pair: pair[1].at))
-
-
-def _write_record(cluster: Cluster, namespace: str, key: str, text: str | None) -> None:
-    """Write one record to the ConfigMap, or delete it if `text` is None. Then prune expired and excess records."""
-    name = config_map_name(namespace)
-    try:
-        body = cluster.patch("configmaps", name, {"data": {key: text}}, NAMESPACE)
-    except NotFound:
-        if text is None:
-            return
-        metadata = {"name": name, "labels": {**MANAGED, LABEL: "true"}}
-        with contextlib.suppress(Conflict):  # another worker has just made it
-            cluster.create("configmaps", {"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata}, NAMESPACE)
-        body = cluster.patch("configmaps", name, {"data": {key: text}}, NAMESPACE)
-    records = _parse_records(body.get("data") or {})
-    expired = [key for key, record in records.items() if record.has_expired(cluster.now())]
-    if surplus := list(records)[:-MAX_RECORDS] + expired:
-        cluster.patch("configmaps", name, {"data": dict.fromkeys(surplus)}, NAMESPACE)
 
 
 def _format_notice(namespace: str, records: Sequence[LeftoverRecord]) -> str:
@@ -258,9 +297,10 @@ def _format_notice(namespace: str, records: Sequence[LeftoverRecord]) -> str:
     killed = "" if last.ended else "killed "
     runs = f"{run_count} {killed}runs, the last {last.run}" if run_count > 1 else f"the {killed}run {last.run}"
     verb = "not removed by" if last.ended else "left by"
+    place = f"{last.place} of the namespace {namespace}" if namespace else last.place
     forget_argument = prefixes[0] if len(prefixes) == 1 else ALL
     return (
-        f"Test data in {last.place} of the namespace {namespace}, {verb} {runs} ({timestamp}): {count}{what}, "
+        f"Test data in {place}, {verb} {runs} ({timestamp}): {count}{what}, "
         f"whose {names_begin} with {', '.join(prefixes)}. {uncertainty}{last.remedy} "
         f"`holdfast status --forget {forget_argument}` dismisses this notice."
     )

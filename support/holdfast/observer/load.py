@@ -77,6 +77,12 @@ class LoadPlan:
         """The total number of planned requests."""
         return self.rate * self.seconds - self.rate * self.grows // 2
 
+    def for_generator(self, rate: int) -> str:
+        """Return the JSON that tells one generator to send this many of the requests per second."""
+        target = {"method": "GET", "url": self.url, "header": {name: [value] for name, value in self.headers.items()}}
+        settings = {"target": target, "seconds": self.seconds, "within": self.within}
+        return json.dumps({**settings, "grows": self.grows, "holds": list(self.holds), "rate": rate})
+
     def rates_per_pod(self, max_rate_per_pod: int) -> list[int]:
         """Split the rate over as few pods as possible, and return each pod's requests per second."""
         pods = math.ceil(self.rate / max(1, min(max_rate_per_pod, _MAX_REQUESTS_PER_POD // max(1, self.seconds))))
@@ -197,15 +203,9 @@ class LoadRun:
 
     def _secret_manifest(self, job_uid: str) -> Json:
         """Return the Secret with each pod's load plan. It is a Secret because the headers may carry a token."""
-        plan = self.plan
-        target = {"method": "GET", "url": plan.url, "header": {name: [value] for name, value in plan.headers.items()}}
-        settings = {"target": target, "seconds": plan.seconds, "within": plan.within}
-        settings |= {"grows": plan.grows, "holds": list(plan.holds)}
         owner = {"apiVersion": "batch/v1", "kind": "Job", "name": self.name, "uid": job_uid}
         metadata = {"name": self.name, "namespace": NAMESPACE, "labels": self._labels(), "ownerReferences": [owner]}
-        data = {
-            f"LOAD_PLAN_{number}": json.dumps({**settings, "rate": rate}) for number, rate in enumerate(self._rates)
-        }
+        data = {f"LOAD_PLAN_{number}": self.plan.for_generator(rate) for number, rate in enumerate(self._rates)}
         return {"apiVersion": "v1", "kind": "Secret", "metadata": metadata, "stringData": data}
 
     def job(self) -> Json:

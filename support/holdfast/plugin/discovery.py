@@ -1,11 +1,12 @@
 """The API that lets `holdfast discover` recognise a plugin's store or PostgreSQL manager.
 
 The plugin's `discover` function receives the `Namespace` and its workloads, and yields one `DiscoveredComponent` per
-profile entry.
+profile entry. Its `discover_services` does the same for the services of a Compose project.
 """
 
 from holdfast.base.explanation import Complaint
 from holdfast.discovery.addresses import Address
+from holdfast.discovery.compose.services import DeclaredService
 from holdfast.discovery.endpoints import Mentions, as_name_list, follows_a_label, services_for_writes, with_endpoints
 from holdfast.discovery.external_stores import NO_LOGIN, stores_outside
 from holdfast.discovery.namespace import Namespace
@@ -40,6 +41,7 @@ __all__ = [
     "Address",
     "Change",
     "Complaint",
+    "DeclaredService",
     "DeclaredWorkload",
     "DiscoveredComponent",
     "Finding",

@@ -14,6 +14,7 @@ from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.paths import default_example
 from holdfast.base.yaml_files import UnreadableYaml
 from holdfast.migrations.profiles import convert_profile
+from holdfast.profiles.examples import for_wanted_platform
 from holdfast.profiles.files import file_of, known_profiles, profile_names, read, warn_once
 from holdfast.profiles.limit_checks import limit_type_errors, unmatched_limit_errors
 from holdfast.profiles.mistakes import MAX_REPORTED_ERRORS, describe_errors
@@ -48,7 +49,7 @@ def load_profile(name: str) -> Profile:
         document = read(file)
     except UnreadableYaml as error:
         raise _invalid_profile_error(file, [f"{error}."]) from error
-    body, variable_errors = substitute_variables(document.body)
+    body, variable_errors = substitute_variables(for_wanted_platform(document.body, file))
     body, warning = convert_profile(body, file)
     if warning:
         warn_once(file, warning)

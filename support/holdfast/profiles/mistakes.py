@@ -89,7 +89,7 @@ def _format_error(kind: str, location: ErrorLocation, message: str, model: type[
     if not location and kind == _VALIDATOR_ERROR:
         return f"{message.removeprefix('Value error, ')}."
     if not location:
-        return f"it has no keys: at least {', '.join(_required_keys(model))} are needed."
+        return f"it has no keys: at least `{'`, `'.join(_required_keys(model))}` is needed."
     *path, key = location
     section = _section_at(model, path)
     section_path = ".".join(map(str, [parent_key, *path] if parent_key else path)) or "the profile"

@@ -5,12 +5,15 @@ The docstring below each key appears in the reference, and in the error message 
 
 from __future__ import annotations
 
+import re
 from collections.abc import Mapping, Sequence
+from difflib import get_close_matches
 from typing import TYPE_CHECKING, Annotated, Any
 
-from pydantic import BeforeValidator, Field, PrivateAttr, model_validator
+from pydantic import BeforeValidator, Field, ModelWrapValidatorHandler, PrivateAttr, model_validator
 
 from holdfast.profiles.addresses import parse_address
+from holdfast.profiles.clients import Client, ClientName
 from holdfast.profiles.external import External
 from holdfast.profiles.observer import ObserverSection
 from holdfast.profiles.overrides import PER_HOST_OPT_INS, Allow, ChangedLimit, KnownDefect, Lacks
@@ -19,11 +22,12 @@ from holdfast.profiles.section import LazySection, with_keys
 from holdfast.profiles.section import Section as Section  # systems with a section of their own build on it
 from holdfast.profiles.stop import StopCondition, require_named_conditions
 from holdfast.profiles.stores import KINDS, NO_PODS, StoreSection, is_noun, nouns_of
-from holdfast.profiles.values import Name, NamespaceName, SecretKey
+from holdfast.profiles.values import COMPOSE, KUBERNETES, REMOTE, VALIDATED_PLATFORM, Name, NamespaceName, SecretKey
 from holdfast.profiles.watch import Command, WatchLimits
 from holdfast.profiles.website import Web
 from holdfast.profiles.workload import Autoscaler, WorkloadSection
 
+_FAULT_LABEL = "holdfast.dev/faults=allowed"
 # The last part of a tag @needs.<noun>.<need> -> a phrase that describes the store that it requires.
 STORE_NEEDS = {
     "failover": "that fails over by itself",
@@ -77,10 +81,23 @@ class LocationSection(Section):
     """the only kubeconfig context in which this profile may run. By default, it runs in the selected context"""
     fingerprint: str = ""
     """the uid of the namespace `kube-system`. If it is set, holdfast refuses to inject faults on any other cluster"""
-    fault_label: str = "holdfast.dev/faults=allowed"
+    fault_label: str = _FAULT_LABEL
     """the label that a namespace must have before faults are injected there"""
     times: Times = Times()
     """timing constants of the cluster, used to derive limits from its settings"""
+
+
+class _NoCluster(LocationSection):
+    """The `cluster` of a profile that has none. Its `namespace` is the Compose project, or empty."""
+
+
+class ComposeSection(Section):
+    """The Docker Compose project of the system under test."""
+
+    project: str = Field(pattern=r"^[a-z0-9][a-z0-9_-]*$")
+    """the project's name, as `docker compose ls` lists it"""
+    fault_label: str = _FAULT_LABEL
+    """the label that a service must have before faults are injected there"""
 
 
 class Account(Section):
@@ -155,8 +172,11 @@ class Profile(_Stores):
     also_promises: list[str] = []
     """the ids of promises that run only on request, such as [WB-117, PG-118]. Their folders must be listed in
     `promises`"""
-    cluster: LocationSection
-    """the cluster and namespace of the system"""
+    cluster: LocationSection = Field(default_factory=lambda: _NoCluster.model_construct(namespace=""))
+    """the cluster and namespace of a system on Kubernetes. Without this key and `compose`, the profile has only
+    websites by `url` and stores by `external`"""
+    compose: ComposeSection | None = None
+    """the project of a system on Docker Compose"""
     variables: dict[str, str] = {}
     """the environment variables that this profile uses, each with its default. `${NAME}` in a value is then replaced by
     that variable"""
@@ -189,6 +209,9 @@ class Profile(_Stores):
     its faults and stops"""
     commands: dict[str, Command] = Field({}, repr=False)
     """your own commands by name, each a list of arguments, for `When the command "deploy" is run`"""
+    clients: dict[ClientName, Client] = Field({}, repr=False)
+    """your own programs as traffic, each under a name of your choice, for `holdfast watch` and for `Given the client
+    "checkout" is run again and again`"""
     watch: WatchLimits = Field(WatchLimits(), repr=False)
     """the limits of `holdfast watch`"""
     jobs: int = Field(default=2, ge=1)
@@ -201,13 +224,38 @@ class Profile(_Stores):
     """the maximum requests or writes per second of each traffic stream, at least 0.1. A low value slows scenarios
     down"""
     most_journeys: int = Field(default=12000, ge=600)
-    """how often a scenario may repeat a journey that writes, at least 600. A scenario that needs more is
+    """how often a scenario may repeat a journey or a client that writes, at least 600. A scenario that needs more is
     inconclusive"""
     own: dict[str, Any] = {}
     """the settings of an example system or a system plugin that `promises` lists"""
 
     _home_namespace: str = PrivateAttr("")  # set by `seen_from`
     _only_store: str = PrivateAttr("")  # set by `narrow_profile`, which renames that store
+
+    @model_validator(mode="wrap")
+    @classmethod
+    def _validate_for_platform(cls, body: Any, validate: ModelWrapValidatorHandler[Profile]) -> Profile:
+        """Validate the sections by the rules of the profile's platform."""
+        if not isinstance(body, dict):
+            return validate(body)
+        platform = REMOTE
+        if "cluster" in body or get_close_matches("cluster", map(str, body.keys() - cls.model_fields.keys())):
+            platform = KUBERNETES  # a misspelt key is then the only mistake that is reported
+        elif "compose" in body:
+            platform = COMPOSE
+        if "cluster" in body and "compose" in body:
+            raise ValueError("a system runs in one place: keep either `cluster` or `compose`")
+        if platform == COMPOSE and body["compose"] is None:
+            raise ValueError("compose has no value: write `compose: {project: NAME}`")
+        token = VALIDATED_PLATFORM.set(platform)
+        try:
+            profile = validate(body)
+        finally:
+            VALIDATED_PLATFORM.reset(token)
+        if compose := profile.compose:
+            location = _NoCluster.model_construct(namespace=compose.project, fault_label=compose.fault_label)
+            profile.__dict__["cluster"] = location  # the model is frozen
+        return profile
 
     @model_validator(mode="after")
     def _validate_namespaces(self) -> Profile:
@@ -236,10 +284,25 @@ class Profile(_Stores):
             hosts = {store.name for store in self.external_stores.values()}
             if key == "test_data":
                 hosts.update(site.hostname for site in self.web.values())
+                hosts.update(self.clients)
             if unknown := [host for host in getattr(self.allow, key) if host not in hosts and "/" not in host]:
                 known = ", ".join(sorted(hosts)) or "none"
                 owner = "no website has the host, and no store" if key == "test_data" else "no store"
                 raise ValueError(f"allow.{key}: {owner} has the `external.host` {unknown[0]}; the profile has {known}")
+        return self
+
+    @model_validator(mode="after")
+    def _resolve_clients(self) -> Profile:
+        """Require each client to have a name of its own, and each website's `client` to exist."""
+        hosts = [store.name for store in self.external_stores.values()] + [site.hostname for site in self.web.values()]
+        if shared := self.clients.keys() & {*self.web, *self.stores, *self.workloads, *hosts}:
+            raise ValueError(f"clients: {min(shared)} also names another entry or a host; give the client another name")
+        for name, site in self.web.items():
+            if site.client and site.client not in self.clients:
+                known = ", ".join(self.clients) or "none"
+                raise ValueError(f"web.{name}.client: no client is named {site.client}; the profile has {known}")
+            if site.client:
+                site._client_is_read_back = bool(self.clients[site.client].confirmed_by)
         return self
 
     @model_validator(mode="after")
@@ -250,6 +313,13 @@ class Profile(_Stores):
             names = ", ".join(known) or "none"
             raise ValueError(f"allow.data_loss: no store or workload is named {unknown[0]}; the profile has {names}")
         return self
+
+    @property
+    def platform(self) -> str:
+        """Where the system runs: "kubernetes", "compose", or "remote" if there are only URLs and addresses."""
+        if self.compose:
+            return COMPOSE
+        return REMOTE if isinstance(self.cluster, _NoCluster) else KUBERNETES
 
     @property
     def external_stores(self) -> Mapping[str, StoreSection]:
@@ -263,6 +333,20 @@ class Profile(_Stores):
         for key in KINDS:
             stores.update(getattr(self, key))
         return stores
+
+    @property
+    def stores_under_test(self) -> list[str]:
+        """The stores that the profile is about. One that only stands behind a website is measured through that."""
+        promised = set(self.promises)
+        return [
+            name for name, store in self.stores.items() if not self.web or {self.kind_of(name), store.noun} & promised
+        ]
+
+    @property
+    def credential_variables(self) -> list[str]:
+        """The names in the `env:<VARIABLE>` of the stores' passwords and keys."""
+        entries = " ".join(store.model_dump_json() for store in self.stores.values())
+        return re.findall(r'"(?:secret|password|key)":"env:(\w+)"', entries)
 
     @property
     def nouns(self) -> list[str]:
@@ -404,7 +488,7 @@ class Profile(_Stores):
     @property
     def title(self) -> str:
         """The profile's display name: its feature folders, or else its namespace."""
-        return " and ".join(self.promises) or self.cluster.namespace
+        return " and ".join(self.promises) or self.cluster.namespace or "the system"
 
     def unmet_need(self, need: str) -> str:
         """Return why this profile rules out a scenario tagged `@needs.<need>`, or "" if it does not."""

@@ -130,7 +130,7 @@ class Allow(Section):
     test_data: dict[Annotated[str, AfterValidator(_normalise_store)], str] = {}
     """why holdfast may write its own table or keys to a store. Name an external store as {<host>: <reason>}, and one in
     another namespace as {<namespace>/<name>: <reason>}. With the host of a website's `url`, journeys may repeat writes
-    there that have no `undone_by`"""
+    there that have no `undone_by`. So may one of the `clients` with its name"""
     faults_on: dict[str, str] = {}
     """why faults may hit a store or workload in another namespace, as {<namespace>/<name>: <reason>}. It implies
     `test_data`"""

@@ -35,6 +35,14 @@ def contexts_in(file: Path) -> list[str]:
     return _contexts_in_text(decode(data, errors="replace"))
 
 
+def projects_in(file: Path) -> list[str]:
+    """Return the Compose projects that a possibly invalid profile names. Raises UnreadableYaml on I/O errors."""
+    with suppress(yaml_files.UnreadableYaml, LookupError, TypeError):
+        return [str(substitute_variables(yaml_files.read(file).body)[0]["compose"]["project"])]
+    text = decode(yaml_files.read_first_bytes(file, _MAX_BYTES), errors="replace")
+    return re.findall(r"""(?ms)^compose:.*?\bproject:\s*["']?([a-z0-9][a-z0-9_-]*)""", text)
+
+
 def _contexts_in_yaml(body: Any) -> list[str]:
     """Return the values of keys like `context`, under `cluster` or at the top level of a parsed profile."""
     top = body if isinstance(body, dict) else {}

@@ -11,6 +11,7 @@ from pydantic import Field, field_validator, model_validator
 from holdfast.base.plugins import Plugins
 from holdfast.profiles.external import External
 from holdfast.profiles.tls import ClientTls
+from holdfast.profiles.values import REMOTE, VALIDATED_PLATFORM
 from holdfast.profiles.workload import WorkloadSection
 
 Noun = str  # what features call a store, whatever its technology: one word, such as "queue"
@@ -137,7 +138,7 @@ class StoreSection(Server):
             hint = "; put the port under `external`" if "port" in invalid else ""
             raise ValueError(f"an external store has one address and no pods: leave out {', '.join(invalid)}{hint}")
         credentials = (getattr(self, "password", ""), getattr(getattr(self, "account", None), "secret", ""))
-        if any(credential.startswith("env:") for credential in credentials):
+        if VALIDATED_PLATFORM.get() != REMOTE and any(credential.startswith("env:") for credential in credentials):
             raise ValueError("an external store has no container to read env:<VARIABLE> from: use <secret>/<key>")
         return self
 

@@ -3,10 +3,17 @@
 from __future__ import annotations
 
 import re
+from contextvars import ContextVar
 from typing import Annotated
 
 from pydantic import AfterValidator
 
+KUBERNETES, COMPOSE, REMOTE = "kubernetes", "compose", "remote"
+# The platform of the profile that is being validated. Plugins' sections are validated without pydantic's context.
+VALIDATED_PLATFORM = ContextVar("validated_platform", default=KUBERNETES)
+
+_VARIABLE = re.compile(r"env:[A-Za-z_]\w*")
+_COMPOSE_NAME = re.compile(r"[\w.-]{1,253}", re.ASCII)
 _NAME = re.compile(r"[a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?")  # RFC 1123, as the API server demands it
 _KEY = re.compile(r"[-\w.]{1,253}", re.ASCII)
 _QUANTITY = re.compile(r"\+?(\d+\.?\d*|\.\d+)([KMGTPE]i|[numkMGTPE]|[eE][-+]?\d+)?")
@@ -41,8 +48,11 @@ def validate_opt_in(value: object) -> object:
 
 
 def validate_name(text: str) -> str:
-    """Validate the name of a Kubernetes object. An empty string is accepted."""
-    if text and not _NAME.fullmatch(text):
+    """Validate the name of a Kubernetes object or a Compose service. An empty string is accepted."""
+    if VALIDATED_PLATFORM.get() == COMPOSE:
+        if text and not _COMPOSE_NAME.fullmatch(text):
+            raise ValueError(f"{text[:80]!r} is not a valid Compose name: use only letters, digits, _, - and .")
+    elif text and not _NAME.fullmatch(text):
         rule = "use up to 253 lower-case letters, digits, - and ., with a letter or digit at each end"
         raise ValueError(f"{text[:80]!r} is not a valid Kubernetes name: {rule}")
     return text
@@ -60,17 +70,22 @@ def _require_non_empty(text: str) -> str:
     return text
 
 
-def _validate_secret_key(text: str) -> str:
+def validate_secret_key(text: str) -> str:
     """Require `<secret>/<key>` or an empty string."""
+    if VALIDATED_PLATFORM.get() == REMOTE:
+        if text and not _VARIABLE.fullmatch(text):
+            raise ValueError("without `cluster` or `compose`, write env:<VARIABLE>, a variable on this machine")
+        return text
     secret, _, key = text.partition("/")
-    if text and not (_NAME.fullmatch(secret) and _KEY.fullmatch(key)):
+    names = _COMPOSE_NAME if VALIDATED_PLATFORM.get() == COMPOSE else _NAME
+    if text and not (names.fullmatch(secret) and _KEY.fullmatch(key)):
         raise ValueError("the value has the wrong format")  # never repeat it: it may be the password itself
     return text
 
 
 def _validate_credential(text: str) -> str:
     """Require `env:<VARIABLE>`, `<secret>/<key>` or an empty string."""
-    return text if re.fullmatch(r"env:[A-Za-z_]\w*", text) else _validate_secret_key(text)
+    return text if _VARIABLE.fullmatch(text) else validate_secret_key(text)
 
 
 def _validate_quantity(text: str) -> str:
@@ -83,7 +98,7 @@ NamespaceName = Annotated[str, AfterValidator(_validate_namespace)]
 NamespaceOrEmpty = Annotated[str, AfterValidator(lambda text: text and _validate_namespace(text))]
 NameOrEmpty = Annotated[str, AfterValidator(validate_name)]
 Name = Annotated[NameOrEmpty, AfterValidator(_require_non_empty)]
-SecretKeyOrEmpty = Annotated[str, AfterValidator(_validate_secret_key)]
+SecretKeyOrEmpty = Annotated[str, AfterValidator(validate_secret_key)]
 SecretKey = Annotated[SecretKeyOrEmpty, AfterValidator(_require_non_empty)]
 Credential = Annotated[str, AfterValidator(_validate_credential)]  # also env:<VARIABLE> of a container, or nothing
 Quantity = Annotated[str, AfterValidator(_validate_quantity)]

@@ -2,14 +2,23 @@
 
 from __future__ import annotations
 
+import base64
 import contextlib
 import json
 import re
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Any
-from urllib.parse import urlsplit
+from urllib.parse import unquote, urlsplit
 
-from pydantic import Field, TypeAdapter, ValidationError, field_validator, model_validator
+from pydantic import (
+    Field,
+    ModelWrapValidatorHandler,
+    PrivateAttr,
+    TypeAdapter,
+    ValidationError,
+    field_validator,
+    model_validator,
+)
 
 from holdfast.base import hosts
 from holdfast.observer.agent.journeys import exact
@@ -18,7 +27,7 @@ from holdfast.profiles.actions import Action, ActionPhrases
 from holdfast.profiles.background import Background
 from holdfast.profiles.external import Host
 from holdfast.profiles.section import Section
-from holdfast.profiles.values import NameOrEmpty
+from holdfast.profiles.values import KUBERNETES, REMOTE, VALIDATED_PLATFORM, NameOrEmpty, validate_secret_key
 
 _WRITE_ACTION = "writes something"
 _SUCCESS_STATUSES = (200, 201, 202, 204)  # statuses that acknowledge a write
@@ -99,7 +108,8 @@ class Web(Section):
     """A website or HTTP API, as its customers reach it."""
 
     url: str = Field(pattern=r"^https?://[^/]+$")
-    """the public URL without a path, such as http://www.example.org. A host name without a dot is taken as a Service"""
+    """the public URL without a path, such as http://www.example.org. A host name without a dot is taken as a Service.
+    A `user:password@` in it is sent as basic authentication with each request for `page`"""
     address: str = ""
     """the address to connect to for that URL, such as a load balancer. Without a port, it has that of `url`. The
     default is a node with a ready ingress controller"""
@@ -126,6 +136,8 @@ class Web(Section):
     """what customers can do, each named as it is written in a step, such as `buys {pieces} ring(s)`"""
     journey: Journey | None = None
     """the actions that the shipped scenarios use as traffic, to test for lost writes and store failures"""
+    client: str = ""
+    """the one of the profile's `clients` that the shipped scenarios use in place of a journey"""
     background: Background | None = None
     """its background jobs and their workers"""
     uses: list[str] = []
@@ -137,6 +149,22 @@ class Web(Section):
     workloads: list[str] = []
     """the names of the workloads that serve the website, in order from the Ingress to the application"""
 
+    _login: str = PrivateAttr("")
+    _client_is_read_back: bool = PrivateAttr(False)  # set by the profile
+
+    @model_validator(mode="wrap")
+    @classmethod
+    def _take_login_from_url(cls, body: Any, validate: ModelWrapValidatorHandler[Web]) -> Web:
+        """Keep `user:password@` apart from the URL, which messages quote."""
+        url = body.get("url") if isinstance(body, dict) else None
+        match = re.fullmatch(r"(https?://)([^/]*)@([^/@]*/?)", url) if isinstance(url, str) else None
+        if not match:
+            return validate(body)
+        site = validate({**body, "url": match[1] + match[3]})
+        user, _, password = match[2].partition(":")
+        site._login = f"{unquote(user)}:{unquote(password)}"
+        return site
+
     @field_validator("url", mode="before")
     @classmethod
     def _strip_trailing_slash(cls, url: object) -> object:
@@ -145,8 +173,12 @@ class Web(Section):
     @field_validator("url")
     @classmethod
     def _validate_host_and_port(cls, url: str) -> str:
-        parts = urlsplit(url)  # raises ValueError for brackets that do not match, and so does a port that is no number
-        if parts.port == 0 or not parts.hostname:
+        try:
+            parts = urlsplit(url)
+            is_valid = parts.port != 0 and parts.hostname and not re.search(r"[\s?#]", url)
+        except ValueError:  # its message would quote a password that looks like a port
+            is_valid = False
+        if not is_valid:
             raise ValueError("write a host and, if need be, a port, such as https://www.example.org:8443")
         return url
 
@@ -168,6 +200,10 @@ class Web(Section):
     @model_validator(mode="after")
     def _require_public_url(self) -> Web:
         """Reject `from_outside: true` if the website's URL is a cluster-internal Service."""
+        if self.from_outside and VALIDATED_PLATFORM.get() == REMOTE:
+            raise ValueError(
+                "without `cluster` or `compose`, all requests come from this machine: leave out from_outside"
+            )
         if self.from_outside is True and self.service:
             raise ValueError("url is a Service, which only pods reach: give from_outside the website's public URL")
         return self
@@ -178,6 +214,8 @@ class Web(Section):
     @classmethod
     def _validate_authority(cls, reference: str) -> str:
         """Require the certificate authority to be given as `<Secret or ConfigMap>/<key>`."""
+        if VALIDATED_PLATFORM.get() != KUBERNETES:
+            return validate_secret_key(reference)
         if reference and not re.fullmatch(r"[a-z0-9][a-z0-9.-]*/[\w.-]+", reference, re.ASCII):
             raise ValueError("write <Secret or ConfigMap>/<key>, such as site-tls/ca.crt, not a file or a certificate")
         return reference
@@ -192,6 +230,8 @@ class Web(Section):
     def _validate_actions(self) -> Web:
         if self.write and self.journey:
             raise ValueError("write is the short form of a journey: keep one of the two")
+        if self.client and (self.write or self.journey):
+            raise ValueError("`client` takes the place of `journey` and `write`: keep one of them")
         journey = [*self.journey.first, *self.journey.again] if self.journey else []
         if errors := sentences.mistakes(self.actions, journey):
             raise ValueError("; ".join(errors))
@@ -208,9 +248,9 @@ class Web(Section):
 
     @property
     def has_write(self) -> bool:
-        """Whether the journey repeats a write that can be read back."""
+        """Whether the journey or the client repeats a write that can be read back."""
         if not (default := self.default_journey):
-            return False
+            return self._client_is_read_back
         actions, journey = default
         return any(action.confirmed_by for action in _actions_in(journey.again, actions))
 
@@ -224,6 +264,17 @@ class Web(Section):
     def has_job(self) -> bool:
         """Whether the profile names an action that starts a background job."""
         return bool(self.background and self.background.job)
+
+    @property
+    def login(self) -> Mapping[str, str]:
+        """The header for the `user:password@` of the URL. Empty if it has none."""
+        return {"Authorization": f"Basic {base64.b64encode(self._login.encode()).decode()}"} if self._login else {}
+
+    @property
+    def secrets(self) -> list[str]:
+        """What must be masked of that login. A user name without a password is a token."""
+        user, _, password = self._login.partition(":")
+        return [self._login, password or user] if self._login else []
 
     @property
     def https_address(self) -> bool:

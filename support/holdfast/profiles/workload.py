@@ -13,6 +13,8 @@ from holdfast.profiles import values
 from holdfast.profiles.section import Section
 from holdfast.profiles.values import Name, NameOrEmpty, NamespaceOrEmpty, Quantity
 
+_KUBERNETES_KEYS = ("deployment", "statefulset", "daemonset", "owner", "autoscaler", "selector", "volume")
+
 
 class Autoscaler(Section):
     """The expected settings of a workload's HorizontalPodAutoscaler."""
@@ -71,7 +73,7 @@ class WorkloadSection(Section):
     """The pods of an application or a store.
 
     Set one of `deployment`, `statefulset`, `daemonset` and `owner`. By default, holdfast reads the selector and the
-    container from the cluster.
+    container from the cluster. With `compose`, set `service` instead.
     """
 
     deployment: str | list[str] = ""
@@ -98,7 +100,8 @@ class WorkloadSection(Section):
     port: int = Field(0, ge=0, le=65535)
     """the port on which a pod listens"""
     service: str | list[str] = ""
-    """the name of its Service, or a list. Add the ports if they differ from `port`, as in `orders:80,8000`"""
+    """the name of its Service, or a list; with `compose`, its Compose service. Add the ports if they differ from
+    `port`, as in `orders:80,8000`"""
     health: str = ""
     """the path of a health page that returns 200 when the pod is ready"""
     health_port: int = Field(0, ge=0, le=65535)
@@ -150,11 +153,31 @@ class WorkloadSection(Section):
         """Require exactly one of `deployment`, `statefulset`, `daemonset` and `owner`, or an operator's resource."""
         if not self.has_pods:
             return self
-        if sum(map(bool, (self.deployment, self.statefulset, self.daemonset, self.owner, self.operated))) != 1:
+        if values.VALIDATED_PLATFORM.get() != values.KUBERNETES:
+            self._check_without_cluster()
+        elif sum(map(bool, (self.deployment, self.statefulset, self.daemonset, self.owner, self.operated))) != 1:
             raise ValueError("name one of deployment, statefulset, daemonset, owner")
         if len(self.names) > 1 and (self.volume or self.autoscaler):
             raise ValueError("volume and autoscaler apply to a single workload; with several, leave them out")
         return self
+
+    def _check_without_cluster(self) -> None:
+        """Require an entry with instances to name one Compose service, and nothing that only Kubernetes has."""
+        keys = [key for key in _KUBERNETES_KEYS if getattr(self, key)]
+        keys += ["namespace"] if self.kubernetes_namespace else []
+        if values.VALIDATED_PLATFORM.get() == values.REMOTE:
+            if keys or self.operated:
+                raise ValueError("it runs on Kubernetes, so the profile needs `cluster: {namespace: NAME}`")
+            raise ValueError(
+                "the profile says nowhere where this runs: add `cluster` or `compose`, or give a store's address "
+                "as `external: {host: HOST}`"
+            )
+        if keys or self.operated:
+            raise ValueError(
+                f"{', '.join(keys) or 'an operator'} is for Kubernetes: with `compose`, name its `service`"
+            )
+        if not self.names:
+            raise ValueError("name its Compose service with the key `service`")
 
     @property
     def has_pods(self) -> bool:
@@ -175,10 +198,20 @@ class WorkloadSection(Section):
         return None
 
     @property
+    def is_compose_service(self) -> bool:
+        """Whether only `service` names the entry's instances, as in a profile with `compose`."""
+        return self.has_pods and not (
+            self.deployment or self.statefulset or self.daemonset or self.owner or self.operated
+        )
+
+    @property
     def names(self) -> list[str]:
-        """The names of the entry's Deployments, StatefulSets or other pod owners."""
+        """The names of the entry's Deployments, StatefulSets or other pod owners, or of its Compose services."""
         if self.operated:
             return [self.operated.name]
+        if self.is_compose_service:  # not from `services`, whose default in a store depends on the name
+            texts = [self.service] if isinstance(self.service, str) else self.service
+            return [text.partition(":")[0] for text in texts if text]
         names = self.deployment or self.statefulset or self.daemonset or self.owner.partition("/")[2].split(",")
         return [names] if isinstance(names, str) else names
 
@@ -192,6 +225,8 @@ class WorkloadSection(Section):
         """The Kubernetes kind of the entry's workloads, such as "Deployment"."""
         if self.operated:
             return self.operated.kind
+        if self.is_compose_service:
+            return "service"
         if self.owner:
             return self.owner.partition("/")[0]
         if self.deployment:

@@ -30,7 +30,7 @@ CATEGORY_LABEL = "concerns"  # the result label that holds `AllureOutcome.catego
 _CATEGORY_NAMES = {
     "product": "Failed: a promise is broken",
     "verdict": "Inconclusive: too little evidence",
-    "platform": "Inconclusive: the cluster or the host failed",
+    "platform": "Inconclusive: the platform or the host failed",
     "suite": "Inconclusive: an error in a step, hook or clean-up",
     "flaky": "Passed only on a retry",
     "skipped": "Skipped, by reason",

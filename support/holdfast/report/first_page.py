@@ -65,7 +65,7 @@ and injects faults."""
 _VERDICT_LEGEND = """<b>Kept</b>: every check of the promise passed. <b>Partly checked</b>: those that ran passed;
 others did not run. <b>Broken</b>: a check showed that it does not hold. <b>Inconclusive</b>: a check could not tell.
 <b>Skipped</b> and <b>not run</b>: nothing was checked."""
-_DISCLAIMER = """This report records what was observed in one run, in this cluster, under these failures. It is no
+_DISCLAIMER = """This report records what was observed in one run, on this system, under these failures. It is no
 certificate, and it does not state that any law, standard or contract is complied with."""
 
 

@@ -44,6 +44,9 @@
     id.7:
       name: Only one database confirms writes even when the watchdog of the leader hangs
       when: [the watchdog of the leading database freezes for up to 60 seconds]
+    id.470:
+      name: A replica takes over while the primary database is stopped
+      when: [the primary database is stopped for up to 60 seconds]
 
 - feature: Automatic failover of a database
   rule: A planned change or a lost copy interrupts nobody for more than a few seconds

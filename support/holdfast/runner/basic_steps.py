@@ -9,6 +9,7 @@ from typing import Any
 
 from holdfast.checks.full_recovery import WEBSITE, WHOLE_SYSTEM
 from holdfast.checks.web.opened_page import NEEDS_A_PAGE, why_cannot_open
+from holdfast.journeys.client import traffic as client_traffic
 from holdfast.language import vocabulary
 from holdfast.language.grammar import is_disruptive
 from holdfast.language.own_steps import readings_of
@@ -24,6 +25,8 @@ def why_cannot_run(reading: Reading, profile: Profile) -> str:
     """Return why one of these steps cannot run for a profile, worded to follow its text, or an empty string."""
     if _is_defined_in(reading, "command_steps.py"):
         return why_undefined(profile, reading.values["command"])
+    if _is_defined_in(reading, "client_steps.py"):
+        return client_traffic.why_undefined(profile, reading.values["client"])
     if _is_defined_in(reading, _READINESS_STEPS):
         return _why_part_is_unfit(reading.values, profile)
     if not _is_defined_in(reading, _PAGE_STEPS):
@@ -47,7 +50,7 @@ def _why_part_is_unfit(values: Mapping[str, Any], profile: Profile) -> str:
         return "needs the website's pods. Add `workloads` to the website in the profile."
     stores = [store for name, store in profile.stores.items() if part in (name, store.noun)]
     if stores and part not in profile.entries and not any(store.has_pods for store in stores):
-        return f'counts pods, but the {part} runs outside the cluster. Write "the {part} is healthy".'
+        return f'counts pods, but the {part} is an external store. Write "the {part} is healthy".'
     return ""
 
 

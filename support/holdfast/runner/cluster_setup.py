@@ -25,8 +25,10 @@ from holdfast.kube import ApiError, Cluster
 from holdfast.kube.admission import skip_if_denied
 from holdfast.kube.rollouts import why_cannot_roll_out
 from holdfast.observer import heartbeat
+from holdfast.observer.in_cluster import ClusterObserver
 from holdfast.observer.install import NAMESPACE
 from holdfast.observer.observer import Observer
+from holdfast.platforms.base import Platform
 from holdfast.profiles import Profile
 from holdfast.profiles.observer import OWN_IMAGE, PUBLIC_IMAGE, ObserverSection
 from holdfast.report.chat import announcements
@@ -86,7 +88,7 @@ def install_observer(
 
     Raises NotInstalled or ApiError.
     """
-    observer = Observer(cluster, run, profiles)
+    observer = ClusterObserver(cluster, run, profiles)
     with activity("installing the observer"):
         uncovered_nodes = observer.ensure(source, limits.observer_ready)
     if uncovered_nodes:
@@ -95,12 +97,12 @@ def install_observer(
 
 
 def create_stop_watch(
-    cluster: Cluster, profile: Profile, profiles: Iterable[Profile], observer: Callable[[], Observer]
+    platform: Platform, profile: Profile, profiles: Iterable[Profile], observer: Callable[[], Observer]
 ) -> StopMonitor:
     """Create the monitor for a profile's `stop_when` conditions. A condition of any profile stops the whole run."""
     if not any(candidate.stop_when for candidate in profiles):
         return StopMonitor()
-    conditions = StopConditions(profile, cluster, observer) if profile.stop_when else None
+    conditions = StopConditions(profile, platform, observer) if profile.stop_when else None
     return StopMonitor(StopMarker(results_dir()), conditions, _on_stop)
 
 

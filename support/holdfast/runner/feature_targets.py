@@ -111,7 +111,10 @@ def targets_of_file(file: str, profiles: Mapping[str, Profile], tags: Collection
     runs_per_entry = folder in GENERAL_FOLDERS or _runs_per_store(profiles.values(), folder)
     if not runs_per_entry or (is_user_feature(file) and _only_shares_the_name(profiles.values(), folder)):
         applicable = {name: profile for name, profile in applicable.items() if folder in profile.promises} or applicable
-        targets = [FeatureTarget(name, title=titles[name], shown_in_name=len(applicable) > 1) for name in applicable]
+        targets = [
+            FeatureTarget(name, title=titles[name] or Path(name).stem, shown_in_name=len(applicable) > 1)
+            for name in applicable
+        ]
     else:
         targets = []
         for name, profile in applicable.items():
@@ -145,7 +148,8 @@ def entries_tested_by(file: str, profile: Profile, all_profiles: Iterable[Profil
 
 def target_of_entry(profiles: Mapping[str, Profile], profile: str, entry: str) -> FeatureTarget:
     """Return the target that is one store or website of the named profile."""
-    return FeatureTarget(profile, entry, f"{entry} of {_profile_titles(profiles)[profile]}", shown_in_name=True)
+    owner = _profile_titles(profiles)[profile]
+    return FeatureTarget(profile, entry, f"{entry} of {owner}" if owner else entry, shown_in_name=True)
 
 
 def _runs_per_store(profiles: Iterable[Profile], folder: str) -> bool:
@@ -163,7 +167,7 @@ def _only_shares_the_name(profiles: Iterable[Profile], folder: str) -> bool:
 
 
 def _profile_titles(profiles: Mapping[str, Profile]) -> dict[str, str]:
-    """Return a title for each profile: its file's stem, or the namespace for holdfast.yaml.
+    """Return a title for each profile: its file's stem, or for holdfast.yaml the namespace or project, if any.
 
     Profiles that would share a title keep their full names.
     """

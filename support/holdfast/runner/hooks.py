@@ -65,6 +65,7 @@ def before_scenario(context: Any, scenario: Any) -> None:
     context_state.store(context, "suite", suite)
     reason = target.skip_reason or outline_rows.reason_to_skip(scenario)
     reason = reason or lifecycle.reason_to_skip(suite, tags, target.entry)
+    reason = reason or needs.why_faults_are_missing(suite.platform, scenario)
     if reason:
         scenario.skip(reason)
         return

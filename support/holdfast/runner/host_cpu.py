@@ -36,7 +36,7 @@ class CpuTicks:
             return []
         stolen, busy = (now.stolen - self.stolen) / elapsed, 1 - (now.idle - self.idle) / elapsed
         if stolen >= _MIN_STOLEN_SHARE:
-            return [f"the cluster's host lost {stolen * 100:.0f} % of its CPU time to its hypervisor (steal)"]
+            return [f"this machine lost {stolen * 100:.0f} % of its CPU time to its hypervisor (steal)"]
         if busy >= _MIN_BUSY_SHARE:
-            return [f"the CPUs of the cluster's host were {busy * 100:.0f} % busy: stop other programs, and run again"]
+            return [f"the CPUs of this machine were {busy * 100:.0f} % busy: stop other programs, and run again"]
         return []

@@ -81,9 +81,9 @@ def _shares_nothing(profile: Profile) -> bool:
     return not (profile.workloads or profile.web)
 
 
-def parallel_capacity(cluster_choice: ClusterChoice) -> int:
+def parallel_capacity(cluster_choice: ClusterChoice | None) -> int:
     """Return how many targets can be tested at once, at one CPU core each. A lab cluster has this machine's cores."""
-    if cluster_choice.platform.name != EXISTING:
+    if cluster_choice is None or cluster_choice.platform.name != EXISTING:
         return os.cpu_count() or 1
     try:
         nodes = [node for node in cluster_choice.connect().list("nodes") if is_schedulable(node)]

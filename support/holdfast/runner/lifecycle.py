@@ -18,45 +18,38 @@ from holdfast.base.errors import ExitCode, Refusal, Unknown
 from holdfast.base.explanation import Complaint
 from holdfast.base.interrupts import defer_signals, is_stopping, raise_keyboard_interrupt
 from holdfast.base.limits import Limits
-from holdfast.base.progress import ProgressReporter
 from holdfast.base.settings import RunSettings, settings_from
 from holdfast.base.waiting import excluded_from_timeouts
 from holdfast.checks.diagnosis import describe_faults_of_other_runs, known_causes, logged_errors
 from holdfast.checks.maintenance import require_drained_node_exists
-from holdfast.clusters import choice, lab, load_generator
-from holdfast.clusters.base import ClusterProvider
-from holdfast.clusters.choice import ClusterChoice
-from holdfast.clusters.existing import EXISTING
 from holdfast.facts.attach import attach_all, attach_text
 from holdfast.facts.caveats import attach_caveat
-from holdfast.facts.folders import is_watch_run, results_dir
+from holdfast.facts.folders import results_dir
 from holdfast.faults.stop import StopMonitor
 from holdfast.findings.commands import holdfast_test
-from holdfast.kube import ApiError, Cluster, Forbidden, NotFound
-from holdfast.observer import leftovers, presence
+from holdfast.kube import ApiError
 from holdfast.observer.observer import Observer
+from holdfast.platforms.base import Platform
 from holdfast.profiles import Profile
-from holdfast.profiles.live import complete_from_cluster
 from holdfast.profiles.subject import narrow_profile
 from holdfast.report.chat import announcements
-from holdfast.report.diagnostics import collect_diagnostics
 from holdfast.report.environment import FULL_RUN_COMMAND_PROPERTY, LEFTOVER_DATA_PROPERTY
 from holdfast.report.formatter import add_checked_promises, add_diagnosed_causes, add_known_defects, flaky_pass_message
 from holdfast.report.report import write_environment
-from holdfast.runner import on_request, order, rbac
+from holdfast.runner import on_request, order
 from holdfast.runner.agreed_limits import known_defects
-from holdfast.runner.cluster_setup import create_stop_watch, install_observer, open_fault_session, resolve_pod_source
+from holdfast.runner.cluster_setup import create_stop_watch
 from holdfast.runner.empty_run_guard import NothingRunGuard
 from holdfast.runner.feature_targets import FeatureTarget, expand_for_targets, target_of_feature
 from holdfast.runner.host_cpu import CpuTicks
-from holdfast.runner.installations import installation_for, mask_known_credentials
-from holdfast.runner.needs import NeedsChecker, why_subject_is_protected
-from holdfast.runner.run_hooks import hooks_for
+from holdfast.runner.installations import installation_for, mask_variables
+from holdfast.runner.needs import effective_needs, why_subject_is_protected
+from holdfast.runner.platform_choice import choose_and_export
 from holdfast.runner.tags import needs, promise_ids, why_disabled
 from holdfast.runner.timelines import publish_timeline
 from holdfast.runner.versions import versions_of
 from holdfast.scenario.cleanup import interrupted
-from holdfast.scenario.cleanup.drift import snapshot_config, snapshot_related_objects
+from holdfast.scenario.cleanup.drift import snapshot_config
 from holdfast.scenario.durations import await_stated_durations
 from holdfast.scenario.incident import Incident
 from holdfast.scenario.injection.injector import find_injector, is_fault_ongoing, unexplained_restarts
@@ -74,12 +67,12 @@ def features_for_targets(features: Sequence[Any], config: Any) -> list[Any]:
     Raises Refusal if a profile or limit is invalid, or if the cluster must be queried for its systems and does not
     respond.
     """
-    cluster_choice = choice.choose_and_export(lambda line: sys.stdout.write(f"{line}\n"))
-    profiles = choice.choose_profiles(cluster_choice)
+    chosen = choose_and_export(lambda line: sys.stdout.write(f"{line}\n"))
+    profiles = chosen.tested_profiles()
     expanded = expand_for_targets(features, profiles)
     if unrequested := on_request.deselect_unrequested(expanded, profiles, config):
         sys.stdout.write(f"Left out, because {on_request.REASON}: {', '.join(unrequested)}.\n")
-    hooks = hooks_for(cluster_choice.platform)
+    hooks = chosen.hooks
     deploy_problems = {
         name: hooks.why_not_deployed(name) for name in {target_of_feature(feature).profile for feature in expanded}
     }
@@ -111,11 +104,10 @@ def start_run(features: Sequence[Any], config: Any) -> Mapping[str, Suite]:
     """
     signal.signal(signal.SIGTERM, raise_keyboard_interrupt)
     settings = settings_from()
-    cluster_choice = choice.choose_and_export(lambda line: sys.stdout.write(f"{line}\n"))
-    profiles = choice.choose_profiles(cluster_choice)
+    chosen = choose_and_export(lambda line: sys.stdout.write(f"{line}\n"))
+    profiles = chosen.tested_profiles()
     limits = Limits().scaled(settings.patience)
-    cluster = cluster_choice.connect(limits.connect)
-    source = resolve_pod_source(profiles.values(), cluster_choice.platform, cluster)
+    platform = chosen.connect(limits.connect)
     suites: dict[str, Suite] = {}
     tags = _tags_by_profile(features, profiles, config)
 
@@ -125,53 +117,37 @@ def start_run(features: Sequence[Any], config: Any) -> Mapping[str, Suite]:
         After a fault the clock keeps running, because the wait may be measuring a promise.
         """
         with nullcontext() if any(suite.faults.cached_value for suite in suites.values()) else excluded_from_timeouts():
-            tested_profiles = [suite.profile for suite in suites.values()]
-            installed = install_observer(cluster, source, limits, settings.run, tested_profiles)
-            hooks_for(cluster_choice.platform).observer_installed(cluster)
-            return installed
+            return platform.start_observer([suite.profile for suite in suites.values()], settings.run, limits)
 
     observer = Lazy(create_observer)
     for name, scenario_tags in tags.items():
-        profile = _check_and_complete_profile(
-            profiles[name], cluster, cluster_choice.platform, scenario_tags
-        ).model_copy(update={"observer": source})
-        mask_known_credentials(cluster, profile)
-        stop_monitor = create_stop_watch(cluster, profile, [profiles[other] for other in tags], observer)
-        faults = _lazy_fault_session(cluster, profile, limits, settings, cluster_choice.platform, stop_monitor)
-        notices = _leftover_notices(cluster, profile, settings.run)
+        mask_variables(profiles[name])
+        profile = platform.prepare(profiles[name], scenario_tags)
+        stop_monitor = create_stop_watch(platform, profile, [profiles[other] for other in tags], observer)
+        faults = _lazy_fault_session(platform, profile, limits, settings, stop_monitor)
+        notices = _leftover_notices(platform, profile, settings.run)
         suites[name] = Suite(
-            settings,
-            profile,
-            cluster,
-            cluster_choice.platform,
-            limits,
-            observer,
-            faults,
-            stop=stop_monitor,
-            leftover_notices=notices,
+            settings, profile, platform, limits, observer, faults, stop=stop_monitor, leftover_notices=notices
         )
     scenarios = list(itertools.chain.from_iterable(tags.values()))
-    load_generator.build_if_needed(scenarios, cluster, ProgressReporter())
-    hooks_for(cluster_choice.platform).install_missing(scenarios, list(tags))
+    platform.begin_run({name: suite.profile for name, suite in suites.items()}, scenarios, settings.run)
     config.reporters.append(NothingRunGuard(config))
-    write_environment(results_dir(), environment_properties(suites, cluster_choice) | versions_of(features, suites))
+    write_environment(results_dir(), environment_properties(suites) | versions_of(features, suites))
     titles = ", ".join(dict.fromkeys(suite.profile.title for suite in suites.values()))
     patience = "" if settings.patience == 1 else f", with timeouts multiplied by {settings.patience:g}"
-    sys.stdout.write(f"Run {settings.run}: {titles} in {cluster.context}{patience}.\n")
+    sys.stdout.write(f"Run {settings.run}: {titles} {platform.location}{patience}.\n")
     all_notices = itertools.chain.from_iterable(suite.leftover_notices for suite in suites.values())
     if notices := list(dict.fromkeys(all_notices)):
         sys.stdout.write("".join(f"Note: {line}\n" for line in notices))
         write_environment(results_dir(), {LEFTOVER_DATA_PROPERTY: " ".join(notices)})
-    namespaces = itertools.chain.from_iterable(suite.profile.written_namespaces for suite in suites.values())
-    presence.begin(cluster, settings.run, set(namespaces), is_watch=is_watch_run())
     return suites
 
 
-def _leftover_notices(cluster: Cluster, profile: Profile, run: str) -> list[str]:
-    """Return messages about test data that earlier runs have left behind in the profile's namespace."""
+def _leftover_notices(platform: Platform, profile: Profile, run: str) -> list[str]:
+    """Return messages about test data that earlier runs have left behind in the profile's system."""
     try:
-        return leftovers.notices(cluster, profile.cluster.namespace, run)
-    except ApiError as error:
+        return platform.leftovers(profile).notices(run)
+    except (ApiError, OSError) as error:
         return [f"Could not check whether earlier runs have left test data: {error}"]
 
 
@@ -197,10 +173,9 @@ def reason_to_skip(suite: Suite, tags: set[str], subject: str = "") -> str:
     `subject` names the store or website that it tests. It is empty for the whole platform.
     """
     reason, profile = why_disabled(tags, datetime.now(UTC).date()), narrow_profile(suite.profile, subject)
-    reason = reason or NeedsChecker(suite.cluster, suite.platform, profile, suite.run).why_unmet(needs(tags))
-    reason = reason or why_subject_is_protected(suite.profile, subject, tags)
-    hooks = hooks_for(suite.platform)
-    return reason or hooks.why_host_is_too_slow(suite.cluster, profile.cluster.namespace, promise_ids(tags))
+    need_names = [need.name.removeprefix("needs.") for need in effective_needs(needs(tags))]
+    reason = reason or suite.platform.why_skipped(profile, tags, need_names, suite.run)
+    return reason or why_subject_is_protected(suite.profile, subject, tags)
 
 
 def begin_scenario(suite: Suite, tags: set[str], subject: str = "") -> World:
@@ -210,9 +185,9 @@ def begin_scenario(suite: Suite, tags: set[str], subject: str = "") -> World:
     first_promise = next(iter(promise_ids(tags)), "none").replace("-", "").lower()
     # The worker and the counter keep the name unique, even if two scenarios of one promise run at once.
     name = f"{first_promise}w{suite.settings.worker}n{next(_SCENARIO_NUMBERS)}"
-    world = World(suite, name, subject, changes_before=len(suite.cluster.mutations), tags=frozenset(tags))
+    world = World(suite, name, subject, changes_before=len(suite.platform.changes), tags=frozenset(tags))
     world.installation = installation_for(world)
-    if hooks_for(suite.platform).nodes_run_on_this_host():
+    if suite.platform.runs_on_this_host:
         world.things.put(CpuTicks.now())
     add_known_defects(known_defects(suite.profile, tags, datetime.now(UTC).date()))
     world.contradiction = flaky_pass_message(lambda: _configuration_snapshot(world))
@@ -226,9 +201,8 @@ def _configuration_snapshot(world: World) -> str:
     """
     cached, suite = world.suite.initial_configs, world.suite
     if world.subject not in cached:
-        cached[world.subject] = (
-            f"{suite.profile!r} {snapshot_config(world.installation)} {snapshot_related_objects(world.installation)}"
-        )
+        related = suite.platform.related_configuration(world.installation.profile)
+        cached[world.subject] = f"{suite.profile!r} {snapshot_config(world.installation)} {related}"
     return cached[world.subject]
 
 
@@ -297,7 +271,7 @@ def _diagnose_and_clean_up(world: World, *, failed: bool) -> None:
     publish_timeline(world)
     for notice in world.suite.leftover_notices:
         attach_caveat(notice)
-    changes = world.suite.cluster.mutations[world.changes_before :]
+    changes = world.suite.platform.changes[world.changes_before :]
     if changes:
         attach_text("What holdfast changed in the cluster", "\n".join(changes))
     if world.remarks:
@@ -326,22 +300,22 @@ def _publish_outages(world: World) -> None:
 
 
 def end_run(suites: Mapping[str, Suite]) -> None:
-    """End the run, and release any Lease that it holds."""
-    for suite in suites.values():
-        if suite.faults.cached_value:
-            suite.faults.cached_value.release()
-    presence.end()
+    """End the run: release any Lease that it holds, and let the platform remove what the run has started."""
+    with contextlib.ExitStack() as ending:
+        for platform in {suite.platform for suite in suites.values()}:
+            ending.callback(platform.end_run)
+        for suite in suites.values():
+            if suite.faults.cached_value:
+                suite.faults.cached_value.release()
 
 
-def environment_properties(suites: Mapping[str, Suite], cluster_choice: ClusterChoice) -> dict[str, str]:
-    """Return the properties for the report's environment page: profiles, cluster, settings and command."""
+def environment_properties(suites: Mapping[str, Suite]) -> dict[str, str]:
+    """Return the properties for the report's environment page: profiles, platform, settings and command."""
     suite = next(iter(suites.values()))
-    cluster, settings = suite.cluster, dict(line.split(" ", 1) for line in suite.settings.lines())
-    properties = {"profile": ", ".join(suites), "context": f"{cluster.context}, because {cluster_choice.reason}"}
-    properties |= {"platform": suite.platform.name, "Kubernetes": cluster.version(), "server": cluster.server}
     return {
-        **properties,
-        **settings,
+        "profile": ", ".join(suites),
+        **suite.platform.properties(),
+        **dict(line.split(" ", 1) for line in suite.settings.lines()),
         "limits": "; ".join(suite.limits.lines()),
         FULL_RUN_COMMAND_PROPERTY: holdfast_test(),
     }
@@ -360,41 +334,14 @@ def _tags_by_profile(
     return tags_by_profile or {default_profile: []}
 
 
-def _check_and_complete_profile(
-    profile: Profile, cluster: Cluster, platform: ClusterProvider, scenario_tags: Sequence[set[str]]
-) -> Profile:
-    """Return the profile, completed with values from the cluster.
-
-    Raises Refusal if its namespace is missing, or the account lacks permissions for scenarios with these tags.
-    """
-    require_testable_namespace(cluster, profile, platform)
-    inapplicable = rbac.inapplicable_groups(profile, has_node_faults=platform.node_faults is not None)
-    rbac.require_permissions(cluster, profile, rbac.groups_for_tags(scenario_tags, inapplicable))
-    return complete_from_cluster(profile, cluster)
-
-
 def _lazy_fault_session(
-    cluster: Cluster,
-    profile: Profile,
-    limits: Limits,
-    settings: RunSettings,
-    platform: ClusterProvider,
-    stop_monitor: StopMonitor | None = None,
+    platform: Platform, profile: Profile, limits: Limits, settings: RunSettings, stop_monitor: StopMonitor
 ) -> Lazy[FaultSession]:
     """Return a fault session that is opened on first use, and then warns the chat that faults are starting."""
 
     def open_session() -> FaultSession:
-        session = open_fault_session(
-            cluster,
-            profile,
-            limits,
-            settings.run,
-            stop=stop_monitor,
-            has_node_faults=platform.node_faults is not None,
-            in_worker=bool(settings.worker),
-        )
-        places = " and ".join(f'the namespace "{namespace}"' for namespace in profile.fault_namespaces)
-        target = f'in {places} of "{cluster.context}"'
+        session = platform.open_faults(profile, settings, limits, stop_monitor)
+        target = platform.fault_location(profile)
         with contextlib.suppress(OSError):  # the caller must get the session, or nobody would release it
             announcements.queue_message(
                 f"Faults begin: run {settings.run} breaks things on purpose {target}. holdfast halt stops it."
@@ -404,44 +351,11 @@ def _lazy_fault_session(
     return Lazy(open_session)
 
 
-def require_testable_namespace(cluster: Cluster, profile: Profile, platform: ClusterProvider) -> None:
-    """Raise Refusal if a namespace of the profile is missing, cannot be read, or is `default` or `kube-*`."""
-    for namespace in profile.namespaces:
-        _require_testable(cluster, profile, platform, namespace)
-
-
-def _require_testable(cluster: Cluster, profile: Profile, platform: ClusterProvider, namespace: str) -> None:
-    if namespace == "default" or namespace.startswith("kube-"):
-        problem = f'holdfast does not run tests in the namespace "{namespace}".'
-        raise Refusal(problem, "Deploy the system in a namespace of its own.", ExitCode.UNSAFE_TARGET)
-    try:
-        cluster.get("namespaces", namespace)
-    except NotFound as error:
-        problem = f'The cluster "{cluster.context}" does not run {profile.title} (namespace "{namespace}").'
-        key = "cluster.namespace" if namespace == profile.cluster.namespace else f"namespace: {namespace}"
-        general_remedy = (
-            f"It has no such namespace: check `{key}` in the profile. "
-            "Choose another cluster with HOLDFAST_CONTEXT, or holdfast's own with HOLDFAST_PLATFORM=auto."
-        )
-        command = "" if platform.name == EXISTING else lab.installed().up_command(namespace)
-        remedy = f"Run `{command}`." if command else general_remedy
-        raise Refusal(problem, remedy, ExitCode.NO_PLATFORM) from error
-    except Forbidden as error:
-        problem = f'The context "{cluster.context}" may not read the namespace "{namespace}" ({error.reason}).'
-        raise Refusal(problem, "Use an account with that permission.", ExitCode.MISSING_RIGHT) from error
-
-
 def _collect_diagnostics(world: World) -> None:
-    """Attach a diagnosis and the state of each namespace to the result of a failed scenario."""
-    profile = world.suite.profile
+    """Attach a diagnosis and the state of the platform to the result of a failed scenario."""
     _diagnose_platform(world)
     try:
-        for namespace in profile.namespaces:
-            selectors = [part.selector for part in profile.entries_in(namespace).values()]
-            attachments = collect_diagnostics(world.suite.cluster, namespace, selectors)
-            if namespace != profile.cluster.namespace:
-                attachments = [replace(item, name=f"{namespace}: {item.name}") for item in attachments]
-            attach_all(attachments)
+        attach_all(world.suite.platform.diagnostics(world.suite.profile))
     except Exception as error:  # evidence must never hide what went wrong before it
         attach_text("Diagnostics could not be collected", f"{type(error).__name__}: {error}")
 
@@ -462,8 +376,8 @@ def _diagnose_platform(world: World) -> None:
     if ticks_at_start := world.things.find(CpuTicks):
         meanwhile = [*ticks_at_start.shortage_since(), *meanwhile]
     add_diagnosed_causes(causes, meanwhile)
-    attach_text(
-        "Diagnosis of the platform",
-        "\n".join(map(str, [*causes, *meanwhile]))
-        or "No cause was found in workloads, Services, autoscalers, failover or NetworkPolicies.",
-    )
+    searched = "workloads, Services, autoscalers, failover or NetworkPolicies"
+    if world.suite.platform.why_not_kubernetes:
+        searched = "what holdfast can see of the system"
+    lines = "\n".join(map(str, [*causes, *meanwhile]))
+    attach_text("Diagnosis of the platform", lines or f"No cause was found in {searched}.")

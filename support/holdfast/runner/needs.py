@@ -19,6 +19,10 @@ from holdfast.faults.processes import ContainerRef, why_cannot_freeze
 from holdfast.kube import Cluster, Forbidden, Json, NotFound
 from holdfast.kube.rollouts import why_cannot_roll_out
 from holdfast.kube.workloads import has_blocking_taint, is_ready, is_schedulable, list_owned_pods
+from holdfast.language import vocabulary
+from holdfast.language.grammar import is_disruptive
+from holdfast.language.own_steps import registry
+from holdfast.platforms.base import Platform
 from holdfast.profiles import Profile
 from holdfast.profiles.stores import DATABASE, QUEUE
 from holdfast.profiles.workload import WorkloadSection
@@ -30,6 +34,7 @@ from holdfast.runner.tags import needs as needs_among
 from holdfast.scenario.platform.store_workload import workload_class_for
 from holdfast.stores.common.external import opt_in
 from holdfast.stores.common.store_kind import KINDS
+from holdfast.watch.command_step import declare_command
 
 T = TypeVar("T")
 
@@ -53,6 +58,20 @@ def effective_needs(needs: Iterable[Tag]) -> list[Tag]:
         kept = [tag for tag in tags if tag.name not in ("needs.node_power", "needs.node_network")]
         return [*needs_among({"needs.destructive"}), *kept]
     return tags
+
+
+def why_faults_are_missing(platform: Platform, scenario: Any) -> str:
+    """Return a skip reason if a shipped step of the scenario injects a fault, and the platform offers none.
+
+    The team's commands and its own steps need nothing from the platform.
+    """
+    if not platform.why_no_faults:
+        return ""
+    for match in filter(None, map(registry.find_match, scenario.all_steps)):
+        is_command = getattr(match.func, "hits", None) is declare_command
+        if is_disruptive(match.func) and vocabulary.is_shipped(match.location.filename) and not is_command:
+            return platform.why_no_faults
+    return ""
 
 
 def why_subject_is_protected(profile: Profile, subject: str, tags: Collection[str]) -> str:
@@ -82,6 +101,7 @@ class NeedsChecker:
         """Return why one @needs tag is not met, or "" if it is."""
         name = need.name.removeprefix("needs.")
         checks: dict[str, Callable[[], str]] = {
+            "kubernetes": lambda: "",
             "nodes.2": lambda: self._why_too_few_nodes(2),
             "nodes.3": lambda: self._why_too_few_nodes(3),
             "node_power": self._why_no_node_faults,

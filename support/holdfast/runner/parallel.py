@@ -21,7 +21,6 @@ from typing import Any
 
 from holdfast.base.interrupts import SECOND_INTERRUPT_HINT, handle_signals, raise_keyboard_interrupt
 from holdfast.base.terminal import HEARTBEAT_THREAD, write
-from holdfast.clusters import choice
 from holdfast.kube.authentication import RENEWAL_THREAD
 from holdfast.report.child_output import redacted_descriptor
 from holdfast.report.dead_workers import report_lost_scenario
@@ -31,7 +30,7 @@ from holdfast.runner.feature_targets import target_of_feature
 from holdfast.runner.formatter_setup import single_process_formatters
 from holdfast.runner.lanes import Lanes, parallel_capacity, plan_lanes
 from holdfast.runner.order import DEFAULT_JOBS, RunOrder, WorkUnit, is_scenario_selected, plan_run_order, seed_from
-from holdfast.runner.run_hooks import hooks_for
+from holdfast.runner.platform_choice import PlatformChoice, choose_and_export
 from holdfast.runner.runner import HoldfastRunner
 from holdfast.runner.team_hooks import SHARED_SETUP
 from holdfast.runner.transfer import mark_lost, unpack
@@ -74,9 +73,9 @@ class ParallelRunner(HoldfastRunner):
         order = plan_run_order(self.features, self.config, seed_from())
         if not (order.parallel or order.serial):
             return self._run_nothing()
-        # Choose the cluster once, here: the kubeconfig may change before the last worker reads it.
-        cluster_choice = choice.choose_and_export(lambda line: _print_and_flush(f"{line}\n"))
-        pool = _WorkerPool(self, order, cluster_choice)
+        # Choose the platform once, here: the kubeconfig may change before the last worker reads it.
+        platform_choice = choose_and_export(lambda line: _print_and_flush(f"{line}\n"))
+        pool = _WorkerPool(self, order, platform_choice)
         failed = pool.run()
         self._run_reporters()
         return failed
@@ -139,10 +138,10 @@ class _WorkerPool:
     that are independent of each other, and `_serial` those that must run alone.
     """
 
-    def __init__(self, runner: ParallelRunner, order: RunOrder, cluster_choice: choice.ClusterChoice) -> None:
+    def __init__(self, runner: ParallelRunner, order: RunOrder, platform_choice: PlatformChoice) -> None:
         self._runner, self._config = runner, runner.config
-        self._profiles = cluster_choice.profiles
-        self._scheduler = hooks_for(cluster_choice.platform).scheduler(cluster_choice.profiles)
+        self._profiles = platform_choice.profiles
+        self._scheduler = platform_choice.hooks.scheduler(platform_choice.profiles)
         self._parallel, self._serial = deque(order.parallel), deque(order.serial)
         self._jobs = max(1, int(self._config.jobs))
         self._workers: list[_Worker] = []
@@ -151,7 +150,7 @@ class _WorkerPool:
         self._full_disk: OSError | None = None
         self._last_worker_number = 0
         self._max_workers = 1 if not order.parallel else min(self._jobs, len(order.parallel))
-        self._order, self._cluster_choice, self._lanes = order, cluster_choice, Lanes()
+        self._order, self._platform_choice, self._lanes = order, platform_choice, Lanes()
         total = sum(map(self._has_target, [*order.parallel, *order.serial]))
         self._console = WorkersConsole(self._config, total, shown=runner.has_console)
 
@@ -159,7 +158,7 @@ class _WorkerPool:
         """Move the disruptive scenarios of independent profiles into parallel queues, and print the run's plan."""
         profile_by_unit = {unit: self._profile_of(unit) for unit in filter(self._has_target, self._serial)}
         self._lanes = plan_lanes(
-            profile_by_unit, self._profiles, lambda: min(self._jobs, parallel_capacity(self._cluster_choice))
+            profile_by_unit, self._profiles, lambda: min(self._jobs, parallel_capacity(self._platform_choice.cluster))
         )
         self._serial = deque(unit for unit in self._serial if unit not in self._lanes)
         parallel, serial = (list(filter(self._has_target, units)) for units in (self._parallel, self._serial))

@@ -46,7 +46,7 @@ _GROUP_BY_TAG = {
     "needs.node_network": "machines",
 }
 # Granted together with `faults`, but required only for the scenarios that use them.
-_WITH_FAULTS = ("crashes", "replacements", "rollouts", "drains", "node_agent", "uninstall")
+_WITH_FAULTS = ("crashes", "stops", "replacements", "rollouts", "drains", "node_agent", "uninstall")
 # These change things cluster-wide, so they are printed and required only with `allow.namespaces`.
 CLUSTER_WIDE_GROUPS = ("fences", "clusters")
 _WITHOUT_OPT_IN = (BASE_GROUP, "metrics", "argo")  # the only groups for another namespace where no fault is allowed

@@ -99,6 +99,10 @@ crashes:  # printed with `faults`. Without it, only crashes that need an ephemer
     create: [pods/exec]
     patch: [pods/ephemeralcontainers]
 
+stops:  # printed with `faults`. Without it, only faults that keep a store's member stopped are skipped
+  system:
+    patch: [pods]
+
 replacements:  # printed with `faults`. Without it, faults that remove a pod are skipped under Kyverno
   system:
     create: [pods]  # only as a dry run, to see whether admission control would admit a pod's replacement

@@ -25,7 +25,6 @@ from holdfast.base.loading import gc_paused
 from holdfast.base.paths import is_user_feature, shipped_dir, system_of, use_workspace_of, workspace_dir
 from holdfast.base.stops import StopMarker
 from holdfast.base.terminal import HEARTBEAT
-from holdfast.clusters import choice
 from holdfast.facts.commands import has_failed_command
 from holdfast.facts.folders import require_writable_results_dir, results_dir
 from holdfast.kube.errors import api_errors_as_refusals
@@ -42,6 +41,7 @@ from holdfast.runner import (
     formatter_setup,
     on_request,
     outline_rows,
+    platform_choice,
     shared_faults,
     team_hooks,
     workspace,
@@ -217,7 +217,7 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
             feature_folders = {system_of(location.filename) for location in locations}
             has_team_files = team_folders or feature_folders - {*SYSTEMS, *GENERAL_FOLDERS}
             if not (has_team_files or self.config.dry_run or profile_names()):
-                choice.choose_profiles(choice.choose_cluster())
+                platform_choice.choose_platform().tested_profiles()
             vocabulary.load(location.filename for location in self._applicable_features(locations))
         if self.config.use_nested_step_modules:
             for team_folder in list(team_folders):
@@ -242,7 +242,7 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
             if not self.config.dry_run:
                 selection.validate_config(self.config, shipped=False)
                 require_writable_results_dir()
-                choice.choose_and_export(lambda line: sys.stdout.write(f"{line}\n")).connect()
+                platform_choice.choose_and_export(lambda line: sys.stdout.write(f"{line}\n")).require_response()
             selection.validate_config(self.config)
         if (self.uses_holdfast or self._writes_report) and not self.config.dry_run:
             self._allure_folders = [folder.absolute() for folder in formatter_setup.allure_folders(self.config)]

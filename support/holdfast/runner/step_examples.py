@@ -116,6 +116,8 @@ def _parameter_values(
                 choices = _dependencies(profiles)
             elif name == "command" and not type_name:
                 choices = [next(iter(profile.commands), "deploy") for profile in profiles] or ["deploy"]
+            elif name == "client" and not type_name:
+                choices = [next(iter(profile.clients), "checkout") for profile in profiles] or ["checkout"]
             elif name == "name" and "store" in values:
                 choices = _used_stores(profiles, values["store"])
             elif type_name == "Percent" and pattern.startswith(f"{{{name}:"):  # a percentile

@@ -56,6 +56,7 @@ class Tag:
 
 
 _PLATFORM_NEEDS = {
+    "needs.kubernetes": "a profile with `cluster`, because the scenario is about Kubernetes itself",
     "needs.nodes.2": "at least two nodes",
     "needs.nodes.3": "at least three nodes",
     "needs.node_power": "a cluster that holdfast has created, so that it can cut the power of a node",

@@ -3,20 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
-from concurrent.futures import ThreadPoolExecutor
-from functools import partial
 from importlib.metadata import version
-from itertools import chain
 from typing import Any
 
-from holdfast.kube.errors import ApiError
-from holdfast.kube.workloads import list_owned_pods
 from holdfast.profiles.subject import narrow_profile
 from holdfast.report.environment import IMAGES_PROPERTY_PREFIX
 from holdfast.runner.feature_targets import target_of_feature
 from holdfast.scenario.suite import Suite
-
-_CONCURRENT_REQUESTS = 8  # to the API server
 
 
 def versions_of(features: Iterable[Any], suites: Mapping[str, Suite]) -> dict[str, str]:
@@ -49,14 +42,4 @@ def _list_images(suite: Suite, entry: str) -> list[str]:
     narrowed = narrow_profile(profile, entry)
     workloads = narrowed.entries
     names = [name for name in profile.web[entry].workloads if name in workloads] if entry in profile.web else workloads
-    pods_of = partial(list_owned_pods, suite.cluster)
-    namespaces = map(narrowed.namespace_of, names)
-    try:
-        with ThreadPoolExecutor(_CONCURRENT_REQUESTS) as pool:
-            pods = list(chain.from_iterable(pool.map(pods_of, namespaces, [workloads[name] for name in names])))
-    except ApiError:
-        return []
-    images: set[str] = set()
-    for pod in pods:
-        images.update(container["image"] for container in pod["spec"]["containers"])
-    return sorted(images)
+    return suite.platform.images(narrowed, names)

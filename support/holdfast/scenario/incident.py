@@ -114,6 +114,7 @@ class Incident:
         system = self.system
         fault_injector = injector(self.world)
         self.recovery_budget = budget
+        self.known_downtime_causes = [*self.known_downtime_causes, *getattr(fault, "risks", ())]
         self.ready_pods_before = {name: system.parts.ready_pods(name) for name in system.profile.workloads}
         self.affected_pods = hit or ([self.primary] if self.primary else [])
         runs = self.traffic.running_probes.own_runs

@@ -1,4 +1,4 @@
-"""The state that all scenarios of a run share: settings, profile, cluster, timeouts, observer and fault session."""
+"""The state that all scenarios of a run share: settings, profile, platform, timeouts, observer and fault session."""
 
 from __future__ import annotations
 
@@ -13,12 +13,12 @@ from holdfast.base.explanation import Complaint
 from holdfast.base.limits import Limits
 from holdfast.base.settings import RunSettings
 from holdfast.base.waiting import Deadline
-from holdfast.clusters.base import ClusterProvider
-from holdfast.faults.base import FaultRunner
 from holdfast.faults.stop import StopMonitor
 from holdfast.kube import ApiError, Cluster
 from holdfast.observer import presence
 from holdfast.observer.observer import Observer
+from holdfast.platforms.base import Platform
+from holdfast.platforms.faults import FaultSession as FaultSession
 from holdfast.profiles import Profile
 
 T = TypeVar("T")
@@ -37,20 +37,6 @@ class Component(Protocol):
 
         Empty if the component is stable.
         """
-
-
-class FaultSession(Protocol):
-    """The run's exclusive right to inject faults into the cluster, held through a Lease."""
-
-    @property
-    def runner(self) -> FaultRunner:
-        """The runner that injects and reverts faults."""
-
-    def check_lease(self) -> None:
-        """Raise Refusal if this run's Lease has expired, or another actor has reverted its faults."""
-
-    def release(self) -> None:
-        """Release the Lease, so that other runs can inject faults."""
 
 
 class Lazy(Generic[T]):
@@ -109,16 +95,20 @@ class Suite:
 
     settings: RunSettings
     profile: Profile
-    cluster: Cluster
-    platform: ClusterProvider
+    platform: Platform
     limits: Limits
-    observer: Lazy[Observer]  # installed in the cluster when it is first used
+    observer: Lazy[Observer]  # started when it is first used
     faults: Lazy[FaultSession]  # acquires the Lease when it is first used
     once: OncePerRun = field(default_factory=OncePerRun)
     # Profile entry ("" for the whole platform) -> its configuration when its first scenario began.
     initial_configs: dict[str, str] = field(default_factory=dict)
     stop: StopMonitor = field(default_factory=StopMonitor)
     leftover_notices: Sequence[str] = ()  # notices of the test data that earlier runs have left
+
+    @property
+    def cluster(self) -> Cluster:
+        """The client for the Kubernetes API. Raises Skipped on any other platform."""
+        return self.platform.cluster
 
     def check_lease(self) -> None:
         """Raise Refusal if the run must stop: it was halted, has lost its Lease, or a stop condition has tripped."""

@@ -69,6 +69,7 @@ class Attempt:
     key: str = ""
     position: int | None = None
     consumed: Sequence[Consumed] = ()
+    client_s: float = 0.0
 
     @property
     def ok(self) -> bool:

@@ -89,7 +89,12 @@ def _is_ordinary(
 
 
 def _has_hung(success: Attempt, usual_latency: float, until: float) -> bool:
-    return until - success.start - usual_latency >= MIN_NOTICEABLE_S
+    return until - _response_due_at(success, usual_latency) >= MIN_NOTICEABLE_S
+
+
+def _response_due_at(attempt: Attempt, usual_latency: float) -> float:
+    """Return when a healthy service would have responded. The time that a slow client takes is no outage."""
+    return attempt.start + max(usual_latency, attempt.client_s)
 
 
 def _allowing_for(unobserved: Sequence[UnobservedPeriod], gap: SuccessGap) -> SuccessGap:
@@ -111,7 +116,7 @@ def _bound_gap(attempts: Sequence[Attempt], usual_latency: float, upper: float, 
     failures = [attempt for attempt in attempts if not attempt.ok]
     if not hung and not failures:
         return SuccessGap(0.0, upper, start, end)
-    certain_from = min(min(attempt.end, attempt.start + usual_latency) for attempt in hung + failures)
+    certain_from = min(min(attempt.end, _response_due_at(attempt, usual_latency)) for attempt in hung + failures)
     certain_until = end if hung else failures[-1].start
     failing = (certain_from, certain_until) if failures else None
     return SuccessGap(max(0.0, certain_until - certain_from), upper, start, end, failing)

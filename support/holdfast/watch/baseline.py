@@ -5,7 +5,6 @@ from __future__ import annotations
 import contextlib
 
 from holdfast.facts.redaction import mask_secrets
-from holdfast.facts.stored_secrets import read_secrets
 from holdfast.journeys.repeated import JourneyTraffic
 from holdfast.kube import ApiError
 from holdfast.profiles import Profile
@@ -23,7 +22,7 @@ class Baseline:
         self._world = world
         self._system = world.installation
         self._replicas = self._read_replicas()
-        self._secrets = read_secrets(self._system.cluster, self._system.profile.namespaces)
+        self._secrets = self._system.platform.secrets_by_place(self._system.profile)
 
     def adopt_changes(self) -> list[str]:
         """Expect the platform as it is now. Return the rotated credentials with which the traffic had signed in."""
@@ -55,7 +54,7 @@ class Baseline:
 
     def _adopt_secrets(self) -> list[str]:
         """Mask the new values of the Secrets, and have the read-back and the clean-up sign in with them."""
-        current = read_secrets(self._system.cluster, self._system.profile.namespaces)
+        current = self._system.platform.secrets_by_place(self._system.profile)
         changed = {key: value for key, value in current.items() if self._secrets.get(key, value) != value}
         if not changed:
             return []

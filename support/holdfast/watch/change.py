@@ -1,4 +1,4 @@
-"""Measures a team's change under the scenario's traffic, from its start until the cluster has settled.
+"""Measures a team's change under the scenario's traffic, from its start until the platform has settled.
 
 `holdfast watch` and the step that runs a command both call `measure_change`. A change is not a fault: holdfast records
 no intent for it, reverts nothing, and does not expect the platform to be as before.
@@ -28,7 +28,10 @@ from holdfast.scenario.world import World
 from holdfast.verdicts.downtime import Moment
 from holdfast.verdicts.recovery_budget import NOT_DERIVED
 from holdfast.watch.baseline import Baseline
-from holdfast.watch.changes.recorder import ChangeRecorder, record_changes
+from holdfast.watch.changes.instances import InstanceRecorder
+from holdfast.watch.changes.log import ChangeLog
+from holdfast.watch.changes.recorder import recorder_of_cluster
+from holdfast.watch.changes.recording import Recorder
 
 POLL_INTERVAL_S = 0.25
 
@@ -155,6 +158,21 @@ def measure_change(world: World, change: WatchedChange, settle_timeout_s: float)
     return result
 
 
+def record_changes(world: World) -> Recorder:
+    """Read the present state, and record changes until `finish` or the end of the scenario."""
+    platform, profile = world.suite.platform, world.suite.profile
+    recorder: Recorder
+    if platform.why_not_kubernetes:
+        recorder = InstanceRecorder(platform.instances(profile), has_instances=bool(profile.entries))
+    else:
+        recorder = recorder_of_cluster(platform.cluster, profile)
+    world.register("stop recording changes", recorder.stop)
+    world.things.put(recorder.log, f"recording {len(world.things.named(ChangeLog))}")
+    recorder.read_baseline()
+    recorder.start()
+    return recorder
+
+
 def _admit_in_every_stream(world: World) -> list[Marker]:
     """Raise Refusal if any traffic already fails. Return the hooks that mark the start of the change."""
     markers: list[Marker] = []
@@ -173,7 +191,7 @@ def _mark_running_traffic(world: World, mark: str) -> None:
 
 
 def _await_settlement(
-    recorder: ChangeRecorder, change: WatchedChange, ended_at: float, timeout_s: float
+    recorder: Recorder, change: WatchedChange, ended_at: float, timeout_s: float
 ) -> tuple[float, Explanation | None]:
     """Wait for the cluster. Return when it was last busy and, if the wait was given up, why."""
     deadline = Deadline(timeout_s)
@@ -209,6 +227,6 @@ def assert_deployment_complete(world: World, limit: float) -> None:
     elif result.unsettled:
         raise Unknown(result.unsettled)
     elif not result.cluster_changed:
-        raise Unknown("No change was seen in the cluster, so there is no deployment to judge.")
+        raise Unknown(f"No change was seen in {world.suite.platform.noun}, so there is no deployment to judge.")
     elif result.partly_replaced:
         raise Unknown(Explanation("An operator may not have finished.", observations=result.partly_replaced))

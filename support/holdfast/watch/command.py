@@ -7,24 +7,20 @@ Nothing here ends it, because half a deployment is worse than a whole one. If ho
 from __future__ import annotations
 
 import contextlib
-import json
 import os
 import shutil
 import socket
 import subprocess
-import tempfile
 import threading
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.base.files import write_atomically
 from holdfast.base.waiting import SYSTEM_CLOCK
-from holdfast.clusters.choice import ClusterChoice
 from holdfast.facts.commands import CommandRecord
-from holdfast.kube.kubeconfig import read
 from holdfast.observer import presence
+from holdfast.platforms.base import Platform
 from holdfast.stores.common.external.command import program_name
 from holdfast.watch.masking import CommandMasker
 from holdfast.watch.output import CommandOutput, Show
@@ -42,24 +38,9 @@ class CommandSpec:
     environment: Mapping[str, str] = field(repr=False)
     inherits_input: bool = False  # standard input, the terminal, and open files such as those of `<(...)`
 
-    def aimed_at(self, cluster: ClusterChoice) -> CommandSpec:
-        """Return the command with the kubeconfig and context of the cluster that holdfast measures.
-
-        No variable selects a context for all tools. So a file that holds only `current-context` may come first in
-        KUBECONFIG. A command that signs in saves its credentials there, so the file is private and not in the results.
-        """
-        files = list(cluster.files)
-        if not files:  # a pod's service account
-            return self
-        if read(files).current != cluster.context:
-            selection = {"apiVersion": "v1", "kind": "Config", "current-context": cluster.context}
-            folder = Path(tempfile.mkdtemp(prefix="holdfast-context-"))  # it stays: the command may outlive holdfast
-            files.insert(0, write_atomically(folder / "current-context.yaml", json.dumps(selection)))
-        environment = {**self.environment, "KUBECONFIG": os.pathsep.join(map(str, files))}
-        environment.pop("HELM_KUBECONTEXT", None)  # it would override the current context
-        if "HOLDFAST_KUBECONFIG" in environment or "HOLDFAST_CONTEXT" in environment:  # for `holdfast kubectl`
-            environment |= {name: cluster.variables[name] for name in ("HOLDFAST_KUBECONFIG", "HOLDFAST_CONTEXT")}
-        return replace(self, environment=environment)
+    def aimed_at(self, platform: Platform) -> CommandSpec:
+        """Return the command with the variables that aim its tools at the platform that holdfast measures."""
+        return replace(self, environment=platform.command_environment(self.environment))
 
     def why_not_runnable(self) -> str:
         """Return a sentence if the program is missing or not executable, and otherwise an empty string."""

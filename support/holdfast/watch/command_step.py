@@ -15,11 +15,10 @@ from holdfast.base import interrupts
 from holdfast.base.errors import ExitCode, ExplainedError, Refusal, Skipped, Unknown
 from holdfast.base.explanation import Explanation
 from holdfast.base.paths import workspace_dir
-from holdfast.clusters.choice import choose_cluster
+from holdfast.facts.command_secrets import secrets_in_arguments
 from holdfast.facts.commands import record_file
 from holdfast.facts.folders import results_dir
 from holdfast.facts.redaction import mask_secrets
-from holdfast.facts.stored_secrets import read_secrets
 from holdfast.faults.intents import ByItself
 from holdfast.faults.means import Means
 from holdfast.observer.run import ObserverError
@@ -33,7 +32,7 @@ from holdfast.scenario.world import World
 from holdfast.watch.change import POLL_INTERVAL_S, ChangeResult, TeamChange, measure_change
 from holdfast.watch.command import CommandSpec, TeamCommand
 from holdfast.watch.judging import find_long_pause
-from holdfast.watch.masking import CommandMasker, secrets_in_arguments
+from holdfast.watch.masking import CommandMasker
 from holdfast.watch.output import Show
 
 _OWN_COMMAND = Means("the profile's command (not reverted)")
@@ -54,7 +53,7 @@ def why_undefined(profile: Profile, name: str) -> str:
 
 
 def run_command(world: World, name: str, scenario_id: str, show: Show) -> None:
-    """Run the command under the scenario's traffic, and wait until the cluster has settled.
+    """Run the command under the scenario's traffic, and wait until the platform has settled.
 
     A failed command does not fail the step: the Then steps still judge the traffic, and the run's exit code says it.
     """
@@ -66,8 +65,9 @@ def run_command(world: World, name: str, scenario_id: str, show: Show) -> None:
     mask_secrets(*secrets_in_arguments(spec.arguments))
     file = _record_file_for(world, spec, scenario_id)
     _claim(world, file, name)
-    spec = spec.aimed_at(choose_cluster())
-    command = TeamCommand(spec, file, lambda: read_secrets(world.suite.cluster, profile.namespaces).values())
+    platform = world.suite.platform
+    spec = spec.aimed_at(platform)
+    command = TeamCommand(spec, file, lambda: platform.stored_secrets(profile))
     with _reporting_if_not_run(command, file), contextlib.ExitStack() as signal_handlers:
         _prepare(world, spec)
         change = _StepCommand(world, command, show, signal_handlers)

@@ -106,6 +106,16 @@ def assert_downtime(world: World, limit: float | None) -> None:
             raise Unknown(explain(outage).with_note("Note", "The limit lies between the bounds of the measurement."))
     _require_evidence(world, statistics, tolerated_gap_s=limit)
     _require_no_long_pause(world, limit)
+    _require_resolution(traffic.stop(), limit)
+
+
+def _require_resolution(journal: Journal, limit: float) -> None:
+    """Raise Unknown if an outage that breaks the limit fits between two requests, as it may with a slow client."""
+    interval_s = 1 / max(journal.planned_rates.values())
+    if interval_s > max(limit, _TOLERATED_PAUSE_S):
+        headline = f"Requests were {interval_s:.1f} s apart, so an outage of over {limit:g} s may have been missed."
+        remedy = "Allow more requests, with `most_per_second` or a client's `at_once`, or raise the limit on downtime."
+        raise Unknown(Explanation(headline, remedies=[remedy]))
 
 
 def _with_limit(outage: PublishedOutage, limit: float | None) -> PublishedOutage:
@@ -182,7 +192,8 @@ def require_end_seen(world: World) -> None:
     """Raise Unknown if the command's change may have happened in another cluster, or after the measurement."""
     result = world.things.get(ChangeResult)
     if not result.cluster_changed:
-        headline = "No change was seen in the cluster, so the release may have gone elsewhere or not begun yet."
+        place = world.suite.platform.noun
+        headline = f"No change was seen in {place}, so the release may have gone elsewhere or not begun yet."
         remedy = (
             "If the command is not meant to change a pod, or takes effect later, say how long to measure: "
             "`holdfast watch --for 30s -- COMMAND`."

@@ -2,34 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from itertools import pairwise
+from collections.abc import Callable, Iterable, Mapping, Sequence
 
 from holdfast.base.waiting import Deadline
+from holdfast.facts.command_secrets import secrets_in_arguments, secrets_in_environment
 from holdfast.facts.redaction import MASK
-from holdfast.facts.stored_secrets import HARMLESS_VALUES, OutputMasker, is_secret_name, secrets_in_text
+from holdfast.facts.stored_secrets import OutputMasker
 from holdfast.kube import ApiError
 
 _RETRY_AFTER_S = 30.0  # an API server that is down must not delay every line of output
-
-
-def secrets_in_arguments(arguments: Sequence[str]) -> set[str]:
-    """Return the parts of a command line that look like secrets."""
-    secrets = set(secrets_in_text(" ".join(arguments)))
-    for option, argument in pairwise(arguments):
-        if option.startswith("--") and "=" not in option and is_secret_name(option) and not argument.startswith("--"):
-            secrets.add(argument)
-        name, _, value = argument.partition("=")
-        if " " not in name and is_secret_name(name):
-            secrets.add(value)  # it may have spaces or commas
-    return secrets - {"", *HARMLESS_VALUES}
-
-
-def _secrets_in_environment(environment: Mapping[str, str]) -> Iterator[str]:
-    for name, value in environment.items():
-        if is_secret_name(name) and value not in HARMLESS_VALUES:
-            yield value
-        yield from secrets_in_text(value)
 
 
 class CommandMasker(OutputMasker):
@@ -38,7 +19,7 @@ class CommandMasker(OutputMasker):
     def __init__(
         self, arguments: Sequence[str], environment: Mapping[str, str], read_stored: Callable[[], Iterable[str]]
     ) -> None:
-        super().__init__([*secrets_in_arguments(arguments), *_secrets_in_environment(environment)])
+        super().__init__([*secrets_in_arguments(arguments), *secrets_in_environment(environment)])
         self._arguments = arguments
         self._read_stored = read_stored
         self._pause = Deadline(0)

@@ -3,7 +3,10 @@
 services:
   names: [localhost/holdfast/services:1]
   containerfile: images/services/Containerfile
-  files: {ref_common: ref_common, service-start: images/services/service-start.sh}
+  files:
+    ref_common: ref_common
+    service-start: images/services/service-start.sh
+    service-health: images/services/service-health.sh
   requirements: requirements/services.txt
 postgres:
   # `blue` is for a variant of the shop. `pgbackrest` is for a repository host, which must not be mistaken for a

@@ -78,12 +78,13 @@ class ImageBuilder:
         """Start no further builds. Those that are running are finished, and stay cached."""
         self._is_cancelled = True
 
-    def build_all(self, recipes: Sequence[Recipe]) -> None:
-        """Build those images that Docker lacks, in parallel. Raises Refusal on failure."""
+    def build_all(self, recipes: Sequence[Recipe]) -> bool:
+        """Build those images that Docker lacks, in parallel, and return whether there were any. Raises Refusal."""
         built = _built_images()
         missing = [recipe for recipe in recipes if not is_current(recipe, built)]
         with ThreadPoolExecutor(max_workers=PARALLEL_BUILDS) as pool:
             list(pool.map(self._build_once, missing))
+        return bool(missing)
 
     def _build_once(self, recipe: Recipe) -> None:
         with self._locks[recipe.names[0]]:

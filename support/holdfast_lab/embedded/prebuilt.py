@@ -16,11 +16,12 @@ from holdfast_lab.embedded.layout import API_PORT, CONTROL_PLANE
 from holdfast_lab.folders import Folders
 from holdfast_lab.recipes import BASE_IMAGE, PREFIX, Recipe
 
+COREDNS = "coredns>=1.8.4,<2"
 # Kubernetes up to the minor version of the compiled route, which is known to run on Debian 12's containerd. Traefik
 # from 3.7 on has the retry option that addons/traefik.yaml sets.
-SPECS = ("kubernetes-server>=1.34,<1.37", "kubernetes-client>=1.34,<1.37", "coredns>=1.8.4,<2", "traefik>=3.7,<4")
+SPECS = ("kubernetes-server>=1.34,<1.37", "kubernetes-client>=1.34,<1.37", COREDNS, "traefik>=3.7,<4")
 ETCD_PACKAGE = "etcd-server"
-_ETCD_CONTAINERFILE = f"""FROM {BASE_IMAGE}:1
+ETCD_CONTAINERFILE = f"""FROM {BASE_IMAGE}:1
 RUN cd /tmp && apt-get update && apt-get download {ETCD_PACKAGE} \\
  && dpkg-deb --fsys-tarfile {ETCD_PACKAGE}_*.deb | tar -x -C / ./usr/bin/etcd \\
  && rm -rf /tmp/* /var/lib/apt/lists/* /var/cache/* /var/log/*
@@ -69,7 +70,7 @@ class Prebuilt:
 
         return [
             image([f"{name}:{self.kubernetes}" for name in CONTROL_PLANE], *CONTROL_PLANE),
-            Recipe([f"{PREFIX}/etcd:{self.etcd}", f"{PREFIX}/etcd:1"], _ETCD_CONTAINERFILE),
+            Recipe([f"{PREFIX}/etcd:{self.etcd}", f"{PREFIX}/etcd:1"], ETCD_CONTAINERFILE),
             image(["coredns:1"], "coredns", instructions='ENTRYPOINT ["coredns"]\n'),
             image(["traefik:1"], "traefik", instructions='ENTRYPOINT ["traefik"]\n'),
         ]

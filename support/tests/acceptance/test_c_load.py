@@ -11,9 +11,9 @@ import pytest
 
 from holdfast.base.progress import ProgressReporter
 from holdfast.clusters import load_generator
+from holdfast.observer.in_cluster import ClusterObserver
 from holdfast.observer.install import NAMESPACE
 from holdfast.observer.load import LoadPlan, LoadRun
-from holdfast.observer.observer import Observer
 from holdfast.profiles import load_profile
 from holdfast.profiles.observer import OWN_IMAGE, ObserverSection
 from holdfast_lab.embedded.layout import EmbeddedNode
@@ -37,7 +37,7 @@ def test_the_host_header_is_sent_as_the_tls_server_name(tmp_path: Path) -> None:
 
 def test_load_above_the_limit_per_pod_is_split_and_the_results_are_merged() -> None:
     cluster, source = administrator(), ObserverSection(image=OWN_IMAGE, load_per_pod=10)
-    Observer(cluster).ensure(source, SOON_S)  # with the suite's namespace
+    ClusterObserver(cluster).ensure(source, SOON_S)  # with the suite's namespace
     host = {"Host": load_profile("jewelry-shop").site.host}
     plan = LoadPlan(f"http://{EmbeddedNode(1).address}/health/live/", rate=30, seconds=20, headers=host)
     load = LoadRun(cluster, plan, load_generator.install_load_generator(cluster, source, ProgressReporter()), "several")

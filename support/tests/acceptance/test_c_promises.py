@@ -15,7 +15,7 @@ import pytest
 from holdfast.base.paths import default_example, shipped_dir
 from holdfast.facts import folders
 from holdfast.observer import token
-from holdfast.observer.observer import AgentClient
+from holdfast.observer.in_cluster import AgentClient
 from holdfast.profiles.files import file_of
 from holdfast_lab import kubectl
 from holdfast_lab.embedded.platform import EmbeddedProvider

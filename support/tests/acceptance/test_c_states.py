@@ -10,7 +10,7 @@ from hamcrest import equal_to
 from holdfast.base.waiting import eventually, throughout
 from holdfast.faults import history
 from holdfast.kube import Cluster, Json
-from holdfast.observer.observer import Observer
+from holdfast.observer.in_cluster import ClusterObserver
 from holdfast.observer.probe_pods import ProbePods, remove_abandoned_namespaces
 from holdfast.profiles import Profile
 from holdfast.profiles.observer import OWN_IMAGE, ObserverSection
@@ -80,7 +80,7 @@ def test_a_crash_looping_workload_never_counts_as_healthy(cluster: Cluster, monk
 def test_a_service_whose_target_port_has_no_listener_is_reported(
     cluster: Cluster, target: int, expected: list[str]
 ) -> None:
-    observer, addresses = Observer(cluster), ServiceReader(cluster, PROFILE, WorkloadReader(cluster, PROFILE))
+    observer, addresses = ClusterObserver(cluster), ServiceReader(cluster, PROFILE, WorkloadReader(cluster, PROFILE))
     observer.ensure(ObserverSection(image=OWN_IMAGE), SOON_S)
     cluster.create("services", service(f"till-{target}", target), LAB)
 

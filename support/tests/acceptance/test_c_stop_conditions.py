@@ -19,7 +19,7 @@ from holdfast.base.errors import ExitCode
 from holdfast.base.paths import shipped_dir, state_dir
 from holdfast.base.waiting import eventually, fixed_interval
 from holdfast.faults import intents
-from holdfast.observer.observer import AgentClient, Observer
+from holdfast.observer.in_cluster import AgentClient, ClusterObserver
 from holdfast.profiles.files import file_of
 from holdfast.profiles.observer import OWN_IMAGE
 from holdfast.runner.conclusion import read_run_verdict
@@ -190,7 +190,9 @@ def test_a_partition_heals(watched: Watched, tmp_path: Path) -> None:
     def cut_off() -> bool:
         """As seen from another node. Before its fault, the run may replace the observers."""
         if not agents and intents.read_all(cluster):
-            agents.extend(agent for agent in Observer(cluster).agents() if agent.node != leader["spec"]["nodeName"])
+            agents.extend(
+                agent for agent in ClusterObserver(cluster).agents() if agent.node != leader["spec"]["nodeName"]
+            )
         return bool(agents and agents[0].call("POST", "ask", question, 10)["error"])
 
     watched.stop(tmp_path, "the primary database is cut off from the others", cut_off)

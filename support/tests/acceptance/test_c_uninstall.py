@@ -20,6 +20,7 @@ from holdfast.faults import intents, janitor
 from holdfast.kube import Cluster
 from holdfast.kube.workloads import is_ready
 from holdfast.observer import presence
+from holdfast.observer.in_cluster import ClusterObserver
 from holdfast.observer.install import INSTANCE, NAMESPACE, ensure_namespace
 from holdfast.observer.instances import installed_versions
 from holdfast.observer.observer import Observer
@@ -77,7 +78,7 @@ class Team:
 
     def observer(self, cluster: Cluster) -> Observer:
         """Install the team's observer and return it."""
-        made = Observer(cluster, "test", [load_profile(self.profile())])
+        made = ClusterObserver(cluster, "test", [load_profile(self.profile())])
         made.ensure(ObserverSection(image=self.image), SOON_S)
         return made
 

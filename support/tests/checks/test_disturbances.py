@@ -21,7 +21,6 @@ from holdfast.kube import Json
 from holdfast.scenario.injection import disturbances, lost_nodes
 from holdfast.scenario.injection.hits import Hit, Whom, website
 from holdfast.scenario.injection.injector import injector
-from holdfast.scenario.platform import workloads
 from holdfast.scenario.platform.workloads import Workload
 from holdfast.scenario.suite import Lazy
 from holdfast.scenario.traffic import MINORITY
@@ -99,7 +98,7 @@ def scenario(tmp_path: Path, cloud: Cloud) -> Any:
 
     def make(text: str = SITE + AGENT) -> World:
         world = world_of(tmp_path, cloud, text)
-        world.suite.platform = fake(node_faults=None)
+        world.suite.platform.provider = fake(node_faults=None)
         return world
 
     return make
@@ -230,7 +229,7 @@ def test_without_opt_in_the_fault_is_skipped_and_nothing_changes(scenario: Any, 
 def test_the_agent_freezes_only_what_no_shell_can(
     scenario: Any, monkeypatch: pytest.MonkeyPatch, more: str, hindrance: str, kind: type
 ) -> None:
-    monkeypatch.setattr(workloads, "why_cannot_freeze", lambda *_: hindrance)
+    monkeypatch.setattr("holdfast.platforms.kubernetes.faults.why_cannot_freeze", lambda *_: hindrance)
     server = scenario(SITE + more).the(Workload, "server")
     assert type(server.freeze_fault(server.ready_pods(), 9)) is kind
 
@@ -253,7 +252,7 @@ def test_node_loss_uses_the_platform_or_else_isolates_the_pods(scenario: Any, cl
     world = scenario()
     fault: Any = lost_nodes.node_loss_fault(world, "two", 60, "power-off")
     assert (fault.pods, cut_from(rules_of(fault, cloud))) == (["front-0", "notes-0"], {*EVERYBODY})
-    world.suite.platform = fake(node_faults=object())
+    world.suite.platform.provider = fake(node_faults=object())
     assert isinstance(lost_nodes.node_loss_fault(world, "two", 60, "power-off"), NodeFault)
     with pytest.raises(Skipped, match="it is shared"):
         lost_nodes.node_loss_fault(

@@ -25,6 +25,7 @@ from holdfast_examples.common.binding import overrides
 from support.tests.controls.control import fake
 from support.tests.controls.customers import FAULT, attempts, customers, specified
 from support.tests.explained import raises_explained
+from support.tests.fakes.platforms import on_cluster
 
 MEGABYTE = 2**20
 
@@ -73,7 +74,8 @@ def test_no_group_of_customers_hides_another() -> None:
 
 def proxy(*lines: Mapping[str, object]) -> Any:
     """One in front of a service that speaks gRPC."""
-    return CallProxy(fake(), ContainerRef("shop", "proxy-0", "proxy"), 9999, {"stock": "stock"}, ["stock"])
+    system = fake(platform=on_cluster(fake()))
+    return CallProxy(system, ContainerRef("shop", "proxy-0", "proxy"), 9999, {"stock": "stock"}, ["stock"])
 
 
 def test_a_deadline_of_grpc_is_read_in_any_unit() -> None:
@@ -123,6 +125,7 @@ def test_a_second_change_of_settings_takes_the_place_of_the_first(monkeypatch: p
         profile=fake(entry=lambda _: fake(name="till", container="till")),
         namespace="shop",
         client_errors=list,
+        platform=on_cluster(fake()),
         cluster=fake(patch=patch, get=lambda *_: till, list=lambda *_: []),
     )
     world: Any = fake(installation=system, eventually=lambda look, matcher, *_, **__: matcher.matches(look(None)))

@@ -8,17 +8,16 @@ import pytest
 
 from holdfast.base.errors import Broken, Unknown
 from holdfast.checks.dependencies import used_store
-from holdfast.checks.web.dependency.destinations import destination_of
 from holdfast.checks.web.dependency.rest_of_website import RestOfWebsite, assert_kept_working
 from holdfast.discovery.namespace import read_namespace
 from holdfast.discovery.profile_findings import findings_by_entry
 from holdfast.kube.errors import error_for
+from holdfast.platforms.kubernetes.destinations import destination_of
 from holdfast.profiles import Profile
 from holdfast.profiles.addresses import parse_address
 from holdfast.profiles.live import complete_from_cluster
 from holdfast.profiles.names import mistakes_in_names
 from holdfast.runner.feature_targets import substitute_store, targets_of_file
-from holdfast.scenario.platform.workloads import WorkloadReader
 from support.tests.controls.table_disturbances import page_requests
 from support.tests.discovery import arrangements as made
 from support.tests.discovery.arrangements import NS
@@ -114,8 +113,7 @@ def destination(name, namespace, *, forbidden=False):
         api.failing[f"/namespaces/{namespace}/"] = error_for(403, "Forbidden", "not yours")
     cluster = api.cluster()
     complete = complete_from_cluster(profile(name), cluster)
-    parts = WorkloadReader(cluster, complete)
-    return destination_of(SimpleNamespace(cluster=cluster, profile=complete, namespace=NS, parts=parts), name)
+    return destination_of(cluster, complete, name)
 
 
 def test_a_workload_is_reached_at_its_pods_and_its_services():

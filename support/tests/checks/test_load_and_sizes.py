@@ -37,6 +37,7 @@ from support.tests.checks.test_autoscaler import BUSIER, GROWN, SAMPLE, attempt
 from support.tests.controls.table_growth import every_second, story
 from support.tests.explained import raises_explained
 from support.tests.fakes.faults_fakes import FakeCluster, node_object
+from support.tests.fakes.platforms import on_cluster
 from support.tests.fakes.shop_profile import SHOP
 
 PLAN = LoadPlan("http://x/", 2, 2, {"Authorization": "Bearer x"})
@@ -69,7 +70,7 @@ def test_a_stopped_workload_has_no_pods_and_gets_its_replicas_back() -> None:
     fake, pods = FakeCluster(), [read_pod(pod("django-a", "10.0.0.1"))]
     fake.put("deployments", sized(2, 1), "shop")
     fake.put("pods", pod("django-a", "10.0.0.1"), "shop")
-    system: Any = SimpleNamespace(namespace="shop", profile=SHOP)
+    system: Any = SimpleNamespace(platform=on_cluster(fake), profile=SHOP.seen_from("shop"))
     fault = Workload(system, "application").scale_down_fault(pods, 20.0)
     assert (fault.precheck(fake.as_cluster()), fault.seconds) == ("2 replicas", 20.0)
     fault.inject(fake.as_cluster())

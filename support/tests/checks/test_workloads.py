@@ -17,6 +17,7 @@ from holdfast.verdicts.verdict import ServiceStatistics
 from holdfast_examples.jewelry_shop.binding.sales import exports
 from support.tests.controls.control import fake
 from support.tests.explained import raises_explained
+from support.tests.fakes.platforms import on_cluster
 from support.tests.fakes.shop_profile import SHOP
 
 POD = Pod("django-1", "u1", "10.0.0.1", "n1", True, "r1", {"component": "django"}, 0, False, "")
@@ -184,10 +185,9 @@ class FakeCluster:
 
 
 def system_of(**kinds: list[Any]) -> Any:
-    return type(
-        "System",
-        (),
-        {"cluster": FakeCluster(**kinds), "namespace": "shop", "profile": SHOP, "application": "application"},
+    cluster = FakeCluster(**kinds)
+    return fake(
+        cluster=cluster, platform=on_cluster(cluster), namespace="shop", profile=SHOP, application="application"
     )
 
 

@@ -14,13 +14,13 @@ import pytest
 from holdfast.observer.agent.queries import run_query
 from holdfast.observer.clients.answers import cause_of
 from holdfast.observer.clients.http import HttpRequest
-from holdfast.observer.observer import Observer
+from holdfast.observer.observer import SingleObserver
 from holdfast.scenario.platform import grpc_health
 from holdfast_examples.svetu.binding import api
 from holdfast_examples.svetu.binding.grpc import GrpcService
 
 
-class Here(Observer):
+class Here(SingleObserver):
     """Asks from this machine."""
 
     def __init__(self) -> None:

@@ -22,7 +22,7 @@ CHANGING_COMMAND = re.compile(
 # These print commands that install or remove holdfast's own objects.
 OWN_OBJECTS = (
     "cli.py",
-    "observer/observer.py",
+    "observer/in_cluster.py",
     "runner/in_cluster/",
     "commands/test/in_cluster.py",
     "commands/uninstall/",

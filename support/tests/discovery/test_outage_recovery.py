@@ -29,6 +29,7 @@ from support.tests.discovery.controllers import installed
 from support.tests.discovery.parts import container, service, workload
 from support.tests.discovery.trial import DiscoveryRun
 from support.tests.fakes.api_fake import FakeApi
+from support.tests.fakes.platforms import on_cluster
 
 ACCOUNT = {"account": {"secret": "db/password", "user": "app", "database": "shop"}}
 GROUP = {"failover_by": "Group Replication"}
@@ -53,7 +54,14 @@ class Deployed:
         )
         profile = complete_from_cluster(profile, api.cluster())
         platform = ExistingProvider([], "")
-        suite = Suite(settings_from(), profile, api.cluster(), platform, Limits(), Lazy(unavailable), Lazy(unavailable))
+        suite = Suite(
+            settings_from(),
+            profile,
+            on_cluster(api.cluster(), platform),
+            Limits(),
+            Lazy(unavailable),
+            Lazy(unavailable),
+        )
         self.world = World(suite, "outage", "")
         self.system = self.world.installation = Installation(self.world)
 

@@ -8,7 +8,7 @@ from pathlib import Path
 
 from holdfast.programs.commands import run
 
-from .daemon.programs import BUILDX, CLIENT, docker_files
+from .daemon.programs import BUILDX, CLIENT, COMPOSE, docker_files
 from .layout import SOCKET, USER
 
 
@@ -23,7 +23,7 @@ class User:
 
     @property
     def environment(self) -> dict[str, str]:
-        """The variables with which this user's `docker` finds buildx and the daemon, even if HOME is changed."""
+        """The variables with which this user's `docker` finds its plugins and the daemon, even if HOME is changed."""
         return {
             "HOME": str(self.home),
             "PATH": f"{self.home}/bin:/usr/bin:/bin",
@@ -39,7 +39,7 @@ class User:
 
 
 def create() -> User:
-    """Create the user if it is missing, and give it the client and buildx."""
+    """Create the user if it is missing, and give it the client, buildx and Compose."""
     try:
         pwd.getpwnam(USER)
     except KeyError:
@@ -50,5 +50,5 @@ def create() -> User:
     plugins = user.home / ".docker" / "cli-plugins"
     run(["install", *owner, "--directory", user.home / "bin", plugins.parent, plugins])
     run(["install", *owner, "--compare", docker_files() / CLIENT, user.home / "bin"])
-    run(["install", *owner, "--compare", docker_files() / BUILDX, plugins])
+    run(["install", *owner, "--compare", docker_files() / BUILDX, docker_files() / COMPOSE, plugins])
     return user

@@ -20,6 +20,7 @@ from holdfast.base.waiting import eventually
 from holdfast.kube.execution import ExecResult
 from holdfast.profiles.model import FaultProxy
 from support.tests.fakes.faults_fakes import FakeCluster, ready_pod, shop
+from support.tests.fakes.platforms import on_cluster
 from support.tests.patience import HUNG_S
 
 STOCK, PRICE = "stock service", "price service"
@@ -60,7 +61,10 @@ class ProxyCluster(FakeCluster):
         self.environment, self._log, self.asked = environment, log, _Service.asked
         self.answer = self._run_locally
         self.installation: Any = SimpleNamespace(
-            cluster=self, namespace="shop", profile=SimpleNamespace(fault_proxy=FaultProxy(control=9999, routes=_PORTS))
+            cluster=self,
+            platform=on_cluster(self),
+            namespace="shop",
+            profile=SimpleNamespace(fault_proxy=FaultProxy(control=9999, routes=_PORTS)),
         )
 
     def _run_locally(self, _: str, command: Sequence[str]) -> ExecResult:

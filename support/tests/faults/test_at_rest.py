@@ -26,6 +26,7 @@ from holdfast.stores.redis.kind import RedisStore
 from support.tests.controls.control import fake
 from support.tests.explained import raises_explained
 from support.tests.fakes.faults_fakes import PARTS, FakeCluster, shop
+from support.tests.fakes.platforms import on_cluster
 
 BLIND = "redis-sentinel-2 knows 1 replicas instead of 2"
 
@@ -52,7 +53,7 @@ def world_of(cluster: FakeCluster, *stores: Store) -> World:
         pod_objects=lambda _: cluster.list("pods", "shop"), pods=WorkloadReader(cluster.as_cluster(), profile).pods
     )
     parts.states = list
-    system = fake(cluster=cluster, namespace="shop", parts=parts, profile=profile)
+    system = fake(cluster=cluster, platform=on_cluster(cluster), namespace="shop", parts=parts, profile=profile)
     runner = FaultRunner(cluster.as_cluster(), Guards(cluster.as_cluster(), "run", parts=PARTS), "run")
     suite = fake(limits=Limits(at_rest=0.3), run="run", faults=lambda: fake(runner=runner))
     return cast(

@@ -42,6 +42,7 @@ from holdfast.stores.common.base_store import begin_writing
 from holdfast.stores.redis.memory import read_memory
 from support.tests.fakes.faults_fakes import FakeCluster, Sweep, ready_pod, shop
 from support.tests.fakes.nodes_fake import Nodes
+from support.tests.fakes.platforms import on_cluster
 
 AGREED = {"data/db": "Its owners have agreed."}
 ORDERS = {"statefulset": "db", "namespace": "data", "service": "db", "account": {"secret": "db/password"}}
@@ -78,7 +79,7 @@ def cluster() -> FakeCluster:
 
 
 def world_of(cluster: FakeCluster, profile: Profile, subject: str = "") -> Any:
-    world = World(mock.Mock(cluster=cluster, profile=profile, run="run"), "test", subject)
+    world = World(mock.Mock(cluster=cluster, platform=on_cluster(cluster), profile=profile, run="run"), "test", subject)
     world.installation = Installation(world)
     return world
 

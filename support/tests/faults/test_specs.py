@@ -21,7 +21,7 @@ from holdfast.findings.finding import Stops
 from holdfast.kube.rbac import Permission
 from holdfast.runner import rbac
 from holdfast.scenario.guards import safety
-from holdfast.scenario.guards.pod_data import guard
+from holdfast.scenario.guards.pod_data import guard, on_kubernetes
 from holdfast.scenario.guards.pod_data.evidence import DATABASE_IN_CONTAINER, DATABASE_IN_POD
 from holdfast.scenario.injection.hits import Hit, Whom
 from holdfast.scenario.injection.injector import Injector
@@ -98,7 +98,7 @@ def test_the_check_predicts_the_runs_decision_for_all_members_of_a_store(world, 
     spec = replace(RETIRED, effects=ALL_EFFECTS[name])
     findings = [rules.NO_VOLUME.found("the data is only in memory")]
     monkeypatch.setattr(safety, "blocking_findings", lambda _, __, stop: findings if stop is Stops.OUTAGE else [])
-    monkeypatch.setattr(safety, "restart_erases_store", lambda *_: False)
+    monkeypatch.setattr(on_kubernetes, "restart_erases_store", lambda *_: False)
     hit = Hit(Means.of(spec), Whom.ALL, seconds=60, entries=("orders",))
     predicted = blocking_finding_codes(world, {"orders": findings}, hit, [])
     refused = is_refused(world, plugins_fault("orders-db-0", "orders-db-1", "orders-db-2", spec=spec))

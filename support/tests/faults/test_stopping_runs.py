@@ -12,7 +12,7 @@ from holdfast.base.errors import ExitCode, Refusal
 from holdfast.commands.run_status import describe_runs
 from holdfast.faults.halt import stop_all_runs
 from holdfast.observer import heartbeat, presence
-from holdfast.observer.observer import Observer
+from holdfast.observer.in_cluster import ClusterObserver
 from holdfast.runner.cluster_setup import create_stop_watch
 from holdfast.scenario.suite import Lazy, Suite
 from support.tests.fakes.faults_fakes import FakeCluster
@@ -32,7 +32,7 @@ def cluster(monkeypatch: pytest.MonkeyPatch) -> Iterator[FakeCluster]:
 def test_halt_stops_a_run_without_a_lease_and_deletes_load_jobs(cluster):
     for name, role in (("load-1", "load"), ("drain-1", "fault")):
         cluster.put("jobs", {"metadata": {"name": name, "labels": {"holdfast.dev/role": role}}}, "holdfast")
-    suite = Suite(*[MagicMock()] * 5, Lazy(MagicMock()), Lazy(MagicMock()))
+    suite = Suite(*[MagicMock()] * 4, Lazy(MagicMock()), Lazy(MagicMock()))
     suite.check_lease()
 
     lines = stop_all_runs(cluster.as_cluster())
@@ -68,7 +68,7 @@ def test_a_stop_condition_stops_the_traffic(cluster, monkeypatch):
 
 def test_status_shows_a_run_its_traffic_and_the_command_that_outlives_it(cluster, monkeypatch):
     rates = {"abc-1": 50.0, "abc-2": 10.0}
-    monkeypatch.setattr(Observer, "traffic", lambda _: dict(rates))
+    monkeypatch.setattr(ClusterObserver, "traffic", lambda _: dict(rates))
     presence.name_command('the command "helm"')
     assert describe_runs(cluster.as_cluster()) == [
         "watch abc in shop: active, sending 60 requests a second; `holdfast halt` stops it",

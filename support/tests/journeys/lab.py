@@ -22,7 +22,7 @@ from holdfast.checks.web import customers, read_back, visitors
 from holdfast.checks.web.generic_system import GenericSystem
 from holdfast.journeys import records, repeated
 from holdfast.observer import run
-from holdfast.observer.observer import Observer
+from holdfast.observer.in_cluster import ClusterObserver
 from holdfast.profiles import Profile
 from holdfast.scenario.traffic import traffic_guard
 from holdfast.scenario.world import World
@@ -30,6 +30,7 @@ from holdfast.verdicts.ledger import LedgerVerdict
 from support.tests.controls.control import fake
 from support.tests.fakes.config_maps import ConfigMaps
 from support.tests.fakes.kubelet_fake import real_agent
+from support.tests.fakes.platforms import on_cluster
 from support.tests.journeys.shop import PASSWORDS, Shop, running_shop
 
 RATE = 30.0  # attempts a second
@@ -185,8 +186,9 @@ class Lab:
         return self.scenario_of(self.profile(actions, **more))
 
     def scenario_of(self, profile: Profile) -> Scenario:
-        observer = Observer(self.cluster, "r7")
+        observer = ClusterObserver(self.cluster, "r7")
         suite = fake(cluster=self.cluster, profile=profile, run="r7", settings=settings_from({}))
+        suite.platform = on_cluster(self.cluster)
         suite.observer, suite.check_lease = lambda: observer, lambda: None
         suite.faults = fake(cached_value=None)
         world = World(suite, "wb")

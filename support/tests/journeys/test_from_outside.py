@@ -4,6 +4,7 @@ import errno
 import json
 import os
 import signal
+import socket
 import subprocess
 import sys
 import threading
@@ -26,6 +27,7 @@ from holdfast.observer.plan import HttpProbe, ProbePlan
 from holdfast.observer.run import ObserverError, ProbeRun
 from holdfast.profiles.website import Web
 from holdfast.scenario.traffic import OUTSIDE
+from support.tests.fakes.platforms import on_cluster
 from support.tests.journeys.lab import API, WITHIN_S
 from support.tests.journeys.shop import ShopResponse, redirect_to, running_shop
 
@@ -213,6 +215,8 @@ def test_a_process_that_has_died_leaves_no_verdict(both):
         ((2, 12), "timed out", True),
         ((2, 4), "timed out", False),
         ((0, 0), "[Errno -3] Temporary failure in name resolution", True),
+        ((0, 0), f"[Errno {socket.EAI_NONAME}] Name or service not known", False),
+        ((2, 12), f"[Errno {socket.EAI_NONAME}] Name or service not known", True),
         ((0, 0), f"[Errno {errno.ENETUNREACH}] Network is unreachable", True),
         ((0, 0), f"[Errno {errno.ENETUNREACH}] for IPv6, [Errno {errno.ECONNREFUSED}] for IPv4", False),
     ],
@@ -329,6 +333,7 @@ def test_from_outside_is_suggested_if_the_observer_bypasses_a_balancer(keys, obj
 
     site = Web.model_validate({"url": "http://shop.test", **keys})
     system = SimpleNamespace(namespace="x", ingress_by_node={"one": "10.0.0.1"}, cluster=SimpleNamespace(list=listed))
+    system.platform = on_cluster(system.cluster)
     system.profile = SimpleNamespace(site=site, web={"shop": site})
     system.website = SimpleNamespace(base=f"http://{site.address}")
     system.observer = SimpleNamespace(ask_dns=lambda _: [IP])

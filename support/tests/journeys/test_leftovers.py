@@ -16,11 +16,12 @@ from holdfast.facts.redaction import REDACTOR
 from holdfast.journeys import repeated
 from holdfast.kube import ApiError
 from holdfast.observer import agents, leftovers
-from holdfast.observer.leftovers import Leftover, LeftoverCounter, LeftoverTracker
+from holdfast.observer.leftovers import ConfigMapBook, Leftover, LeftoverCounter, LeftoverTracker
 from holdfast.observer.presence import Presence
 from holdfast.scenario.cleanup import left_data
 from support.tests.controls.control import fake
 from support.tests.fakes.config_maps import ConfigMaps
+from support.tests.fakes.platforms import on_cluster
 from support.tests.journeys.lab import API, ORDERS, with_action_keys
 from support.tests.journeys.shop import ShopResponse
 from support.tests.journeys.test_clean_up import left, signed_in, stored_but
@@ -31,7 +32,9 @@ def notices(lab):
 
 
 def leave(cluster, prefix, run="r1", namespace="x", count=3):
-    note = LeftoverTracker(cluster, namespace, run, Leftover('the website "blog"', "comments", prefix, "Remove them."))
+    note = LeftoverTracker(
+        ConfigMapBook(cluster, namespace), run, Leftover('the website "blog"', "comments", prefix, "Remove them.")
+    )
     note.shares.append(LeftoverCounter(lambda: (count, count)))
     note.close()
 
@@ -163,7 +166,7 @@ def test_a_failure_to_save_a_leftover_entry_is_reported(lab, monkeypatch):
     monkeypatch.setattr(left_data, "attach_caveat", caveats.append)
     monkeypatch.setattr(lab.cluster.config_maps, "patch", refuse)
     scenario.does("Ann", "orders 1 ring")
-    assert f"could not record in the cluster that it has test data with the prefix {left(lab)[1][:10]}" in caveats[0]
+    assert f"could not record that it has test data with the prefix {left(lab)[1][:10]}" in caveats[0]
 
 
 @pytest.mark.parametrize("killed", [False, True])
@@ -181,7 +184,7 @@ def test_a_killed_run_is_reported_but_an_active_run_is_not(monkeypatch, killed):
     monkeypatch.setattr(cluster, "now", lambda begun=cluster.now(): begun + timedelta(seconds=cluster.ahead))  # noqa: B008
     assert len(leftovers.notices(cluster, "x")) == killed
     assert leftovers.notices(cluster, "x", own_run="r1") == []
-    assert leftovers.forget(cluster, "x", lambda _: True) == killed
+    assert ConfigMapBook(cluster, "x").forget(lambda _: True) == killed
 
 
 def test_leftover_entries_are_capped_aggregated_and_separate_per_namespace():
@@ -222,7 +225,7 @@ def test_a_store_clears_only_its_own_notices(lab):
 
     def of(subject, run):
         profile = fake(stores=stores, cluster=fake(namespace="x"))
-        suite = fake(cluster=lab.cluster, profile=profile, run=run)
+        suite = fake(platform=on_cluster(lab.cluster), profile=profile, run=run)
         return left_data.ScenarioLeftovers(
             fake(suite=suite, subject=subject, clean_ups=fake(add=lambda _, end: ends.append(end)))
         )

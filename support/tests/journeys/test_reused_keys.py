@@ -239,7 +239,7 @@ def test_which_faults_may_lose_a_write(lab, name):
 
 
 def test_the_injector_notes_when_each_fault_was_over(monkeypatch):
-    for name in ("safety", "history", "guard_of", "attach_text"):
+    for name in ("safety", "guard_of", "attach_text"):
         monkeypatch.setattr(fault_injection, name, mock.MagicMock())
     runner = mock.Mock(**{"inject.side_effect": lambda fault, *_, **__: fake(fault=fault, remedies=(), proof="")})
     injector = Injector(mock.MagicMock(), runner, mock.Mock(hit_pods=set()), {}, {})

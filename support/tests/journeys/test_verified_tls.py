@@ -15,7 +15,6 @@ import pytest
 
 from holdfast.base.errors import Unknown
 from holdfast.profiles.website import Web
-from holdfast.scenario.platform import authority
 from support.tests.explained import raises_explained
 from support.tests.fakes.certificates import issue, running_http_server
 from support.tests.journeys.lab import Lab
@@ -70,7 +69,7 @@ def serve(lab: Lab, monkeypatch: pytest.MonkeyPatch) -> Iterator[Serve]:
     """Return a function that starts a server for a scheme. Its certificate is for OUTSIDE, signed by AUTHORITY."""
     monkeypatch.setenv("TLS_TEST_PIN", PASSWORD)
     monkeypatch.setattr(lab.cluster, "get", lambda *_: {"data": {"crt": b64encode(AUTHORITY.pem.encode()).decode()}})
-    monkeypatch.setattr(authority, "is_in_cluster", lambda _, host, *__: host == INSIDE)
+    monkeypatch.setattr("holdfast.runner.kubernetes_platform.is_in_cluster", lambda _, host, *__: host == INSIDE)
     with ExitStack() as stack:
 
         def start(scheme: str) -> Site:

@@ -18,9 +18,10 @@ from holdfast.commands.test.plugins import plugin_packages
 from holdfast.observer import agents, bundle, distributions
 from holdfast.observer.agent import TOKEN_HEADER
 from holdfast.observer.distributions import PodPython
+from holdfast.observer.in_cluster import ClusterObserver
 from holdfast.observer.install import NotInstalled
 from holdfast.observer.instances import SharedWorkload
-from holdfast.observer.observer import Observer, ObserverError
+from holdfast.observer.observer import ObserverError
 from holdfast.observer.placement import Placement
 from holdfast.observer.plan import ProbePlan, StoreProbe
 from holdfast.profiles.observer import ObserverSection
@@ -116,7 +117,7 @@ def observing(folder, monkeypatch, profiles=TOYS):
             SharedWorkload(ways.cluster, "daemonsets", "observer"), Placement([], {}), {"one"}, [], 1
         )
         monkeypatch.setattr(agents, "install", lambda *_, **__: running)
-        yield Observer(ways.cluster, "run", profiles), ways
+        yield ClusterObserver(ways.cluster, "run", profiles), ways
 
 
 @pytest.mark.process

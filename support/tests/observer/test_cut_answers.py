@@ -10,7 +10,8 @@ import pytest
 
 from holdfast.kube import Cluster
 from holdfast.observer.agent import server
-from holdfast.observer.observer import AgentClient, ObserverError
+from holdfast.observer.in_cluster import AgentClient
+from holdfast.observer.observer import ObserverError
 from support.tests.fakes.kubelet_fake import real_agent
 
 ANSWER = {"text": "x" * 6000}

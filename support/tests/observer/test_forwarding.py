@@ -16,6 +16,7 @@ import pytest
 from holdfast.kube.errors import ApiError, Forbidden, Unreachable
 from holdfast.observer import agents
 from holdfast.observer.agent import TOKEN_HEADER
+from holdfast.observer.in_cluster import ClusterObserver
 from holdfast.observer.instances import SharedWorkload
 from holdfast.observer.observer import Observer, ObserverError
 from holdfast.observer.placement import Placement
@@ -35,7 +36,7 @@ def ways(tmp_path: Path) -> Iterator[PodRoutes]:
 def observer(ways: PodRoutes, monkeypatch: pytest.MonkeyPatch) -> Observer:
     installed = agents.Agents(SharedWorkload(ways.cluster, "daemonsets", "observer"), Placement([], {}), {"one"}, [], 1)
     monkeypatch.setattr(agents, "install", lambda *_, **__: installed)
-    return Observer(ways.cluster)
+    return ClusterObserver(ways.cluster)
 
 
 class Echo(BaseHTTPRequestHandler):

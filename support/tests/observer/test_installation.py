@@ -15,6 +15,7 @@ from holdfast.faults import janitor
 from holdfast.kube.errors import ApiError
 from holdfast.observer import agents, presence, rollout
 from holdfast.observer.agent import TOKEN_HEADER
+from holdfast.observer.in_cluster import ClusterObserver
 from holdfast.observer.install import NAMESPACE, NotInstalled
 from holdfast.observer.observer import Observer, ObserverError
 from holdfast.observer.placement import CONTROL_PLANE
@@ -46,7 +47,7 @@ def team(api: Nodes, name: str, *nodes: str) -> Profile:
 
 
 def install(api: Nodes, profile: Profile, image: str = GOOD, within: float = NEVER) -> Observer:
-    observer = Observer(api.cluster(), "run", [profile])
+    observer = ClusterObserver(api.cluster(), "run", [profile])
     observer.ensure(ObserverSection(image=image), within)
     return observer
 
@@ -214,7 +215,7 @@ def test_every_call_carries_a_token_that_no_workload_or_log_shows(api: Nodes, la
     api.put("namespaces", NAMESPACE)
     api.forbidden |= lacking
     cluster = api.cluster()
-    Observer(cluster, "run", [team(api, "shop", "n010")]).ensure(ObserverSection(image=GOOD), NEVER)
+    ClusterObserver(cluster, "run", [team(api, "shop", "n010")]).ensure(ObserverSection(image=GOOD), NEVER)
     kept = api.all(kind)[f"{next(iter(api.all('daemonsets')))}-token"]["data"]["token"]
     token = base64.b64decode(kept).decode() if kind == "secrets" else kept
     assert len(token) >= 32

@@ -21,7 +21,7 @@ from holdfast.observer.agent import runs
 from holdfast.observer.agent.names import DnsCache
 from holdfast.observer.agent.pace import RateController
 from holdfast.observer.clients.http import HttpRequest
-from holdfast.observer.observer import Observer
+from holdfast.observer.in_cluster import ClusterObserver
 from holdfast.scenario import traffic
 from holdfast.scenario.traffic import traffic_guard
 from holdfast.verdicts.attempts import Attempt
@@ -147,7 +147,7 @@ def limited(tmp_path, monkeypatch):
             Limited.rate, Limited.refused, Limited.filled, Limited.tokens = rate, 0, 0.0, 0.0
             text = PROFILE.replace("notes:8000", f"127.0.0.1:{port}").replace("[front, server]", "[server]")
             world = world_of(tmp_path, home, f"{text}\n{more}")
-            world.installation._observer = lambda: Observer(home.as_cluster())
+            world.installation._observer = lambda: ClusterObserver(home.as_cluster())
             return world
 
         yield make

@@ -11,6 +11,7 @@ from holdfast.base.errors import Unknown
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import Unreachable
 from holdfast.observer.clock import ClockReading
+from holdfast.observer.in_cluster import ClusterObserver
 from holdfast.observer.observer import Observer, ObserverError, RespError
 from holdfast.observer.plan import HttpProbe, ProbePlan
 from holdfast.observer.run import ProbeRun
@@ -146,7 +147,7 @@ class FakeCluster:
 
 def observer(answer: dict[str, Any], status: int = 200) -> tuple[Observer, FakeCluster]:
     cluster = FakeCluster(answer, status)
-    return Observer(cast(Cluster, cluster)), cluster
+    return ClusterObserver(cast(Cluster, cluster)), cluster
 
 
 def test_the_agent_on_the_control_plane_is_asked_unless_another_is_named() -> None:

@@ -15,7 +15,7 @@ from holdfast.base.errors import Unknown
 from holdfast.observer import heartbeat
 from holdfast.observer.agent import probes, runs, watchdog
 from holdfast.observer.agent.server import AgentServer
-from holdfast.observer.observer import Observer
+from holdfast.observer.in_cluster import ClusterObserver
 from holdfast.observer.plan import HttpProbe, ProbePlan, StoreProbe
 from holdfast.plugin.probe import LedgerProbe, Result
 from holdfast.stores.common import ledger
@@ -160,7 +160,7 @@ def test_a_run_sends_heartbeats_shows_its_traffic_and_stops_it_on_request(tmp_pa
         real_agent(tmp_path) as port,
         forwarding_api_server(port, tmp_path) as routes,
     ):
-        observer = Observer(routes.cluster)
+        observer = ClusterObserver(routes.cluster)
         plan = ProbePlan([HttpProbe("page", 2, [f"http://127.0.0.1:{site}/"])], HUNG_S)
         run = observer.start(plan)
         wait_until(lambda: heard.count(run.name) > 2)

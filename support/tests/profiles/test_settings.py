@@ -130,7 +130,7 @@ def test_ten_lines_describe_a_database(tmp_path: Path) -> None:
             "replicas: 3\n    replicas: 1",
             ["postgres.orders has the key 'replicas' twice, in lines 7 and 8"],
         ),
-        (ORDERS, "", ["has no keys: at least promises, cluster are needed"]),
+        (ORDERS, "", ["has no keys: at least `promises` is needed"]),
         (ORDERS, "a: [", ["while parsing", "line 2, column 1"]),
     ],
 )

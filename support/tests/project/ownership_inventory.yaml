@@ -55,6 +55,19 @@ holdfast/faults/intents.py:
   operations: .delete, .delete, .delete, .patch, .patch, .patch
   fault: reverts it as its record says
   mark: intents are created by the run or found by their label, and a copy's objects have the copy's label
+holdfast/platforms/compose/faults/lifecycle.py:
+  operations: .apply
+  fault: starts the containers that it has stopped
+holdfast/platforms/compose/faults/records.py:
+  operations: .apply
+  fault: reverts it as its record says
+  mark: records are listed by their labels, and the name of each volume has the random name of its lease
+holdfast/platforms/compose/faults/session.py:
+  operations: .apply
+  fault: starts the containers that have exited since the first one
+holdfast/scenario/injection/disturbances.py:
+  operations: .drop, .drop, .drop
+  fault: builds the one that drops packets
 holdfast/faults/janitor.py:
   operations: delete
   harmless: a verb in a Role
@@ -105,18 +118,18 @@ holdfast/kube/owned.py:
   operations: .apply, .delete, .patch
   mark: ownership.owns_object
   dry run: the empty patch
+holdfast/observer/in_cluster.py:
+  operations: delete
+  advice: selects the observer's pods by their label
 holdfast/observer/instances.py:
   operations: .patch, .patch
   mark: the workload was listed by its label, or checked by OwnWorkload.installing
 holdfast/observer/leftovers.py:
-  operations: .patch, .patch, .patch, .patch
+  operations: .patch, .patch
   mark: Note checks the ConfigMap, and only entries in holdfast's format are removed
 holdfast/observer/load.py:
   operations: .delete, .delete
   random name: the Job and the Secret of this load
-holdfast/observer/observer.py:
-  operations: delete
-  advice: selects the observer's pods by their label
 holdfast/observer/presence.py:
   operations: .patch, .patch, .patch, .patch, .patch
   mark: Presence checks the ConfigMap

@@ -25,6 +25,7 @@ _LAYERS = (
     "observer",
     "clusters facts",
     "faults",
+    "platforms",
     "scenario",
     "discovery",
     "stores journeys",

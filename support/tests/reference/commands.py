@@ -95,11 +95,12 @@ VARIABLES = {
     "HOLDFAST_PROFILE": "The profiles under test, separated by commas. It is the same as `--profile`.",
     "HOLDFAST_KUBECONFIG": "The kubeconfig file. It is the same as `--kubeconfig`.",
     "HOLDFAST_CONTEXT": "The kubeconfig context. It is the same as `--context`.",
+    "HOLDFAST_ID": "holdfast sets it for each run of one of the profile's `clients`, to the id of that run.",
     "KUBECONFIG": "Your usual kubeconfig. See [Choose the cluster](../set-up.md#choose-the-cluster).",
     "HOLDFAST_PLATFORM": "The kind of cluster. `kind`, `k3d` and `embedded` choose one that holdfast creates. "
     "`existing` never chooses one of those. `auto` means the one that holdfast has created, else `kind` if a Docker "
     "Engine is installed, else `embedded`; with `HOLDFAST_KUBECONFIG`, it means `existing`. Without this variable, "
-    "`holdfast up` chooses as for `auto`.",
+    "`holdfast up` chooses as for `auto`. `compose` runs the examples on Docker Compose, without a cluster.",
     "HOLDFAST_NODE_IMAGE": "The node image of a new [kind or k3d cluster](../set-up.md#use-kind-or-k3d), and with it "
     "the Kubernetes version, such as `kindest/node:v1.34.3`.",
     "HOLDFAST_POD_SUBNET": "The IPv4 subnet for the pods of a new kind or k3d cluster.",

@@ -7,6 +7,7 @@ workloads:
   scaled: {deployment: a, autoscaler: {name: a, min: 1, max: 2, cpu_percent: 50}}
 web:
   short: {url: "https://a", write: {path: /a, body: {text: "{id}"}, read: "/a/{id}"}}
+  scripted: {url: "https://a", client: own}
   long:
     url: https://a
     workloads: [plain]
@@ -81,6 +82,7 @@ traces: {url: "http://a"}
 container_sizes: {max: {}, default: {}, default_request: {}}
 configuration: {settings: {a: [b]}, secrets: {a: {b: [plain]}}}
 commands: {deploy: [a]}
+clients: {own: {run: [a]}}
 limits: {PG-102: {words: {30 seconds: 60 seconds}, reason: slow disks}}
 expected: {PG-102: {reason: slow disks, until: 2099-01-01}}
 observer: {}

@@ -59,7 +59,7 @@ def sections_at(value: Any, path: tuple[str, ...]) -> Iterator[dict[str, Any]]:
 def profile_for(place: Place) -> dict[str, Any]:
     """Return a copy of the part of the fixture that has a section. A small profile is quicker to validate."""
     is_self_contained = place.path and place.path[0] != "allow"
-    keys = ("promises", "cluster", place.path[0]) if is_self_contained else fixture()
+    keys = ("promises", "cluster", "clients", place.path[0]) if is_self_contained else fixture()
     return copy.deepcopy({key: fixture()[key] for key in keys})
 
 

@@ -21,8 +21,7 @@ from support.tests.report.test_one_outcome import result
 @pytest.fixture
 def latest(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     """Return reports/latest, with the pages of an earlier run. There is neither a cluster nor a renderer."""
-    for name in ("choice", "hooks_for"):
-        monkeypatch.setattr(run, name, MagicMock())
+    monkeypatch.setattr(run, "platform_choice", MagicMock())
     monkeypatch.setattr("holdfast.checks.quota.during_run.record_resource_usage", lambda *_: contextlib.nullcontext())
     for module in (folders, changes, report):
         monkeypatch.setattr(module, "reports_dir", lambda: tmp_path)

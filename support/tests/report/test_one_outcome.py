@@ -26,6 +26,7 @@ from holdfast.report.environment import LEFTOVER_DATA_PROPERTY, write_environmen
 from holdfast.report.outages import FaultOutage
 from holdfast.report.summary import summary
 from holdfast.runner import conclusion, lifecycle
+from support.tests.fakes.platforms import on_cluster
 from support.tests.report.test_first_page import KEPT, LOST, WAITED, result_with, run_with, verdict
 from support.tests.report.test_summary import Chat, chat  # noqa: F401 (a fixture)
 
@@ -53,8 +54,7 @@ def result(status: str, promise: str = "WB-101") -> dict[str, object]:
 @pytest.fixture
 def test(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, chat: str) -> Test:  # noqa: F811
     """`holdfast test` after a green run, without a cluster and a renderer; behave ends as it is told."""
-    for name in ("choice", "hooks_for"):
-        monkeypatch.setattr(run, name, MagicMock())
+    monkeypatch.setattr(run, "platform_choice", MagicMock())
     monkeypatch.setattr("holdfast.checks.quota.during_run.record_resource_usage", lambda *_: contextlib.nullcontext())
     for module in (folders, changes):
         monkeypatch.setattr(module, "reports_dir", lambda: tmp_path)
@@ -124,7 +124,7 @@ def test_a_feature_with_a_mistake_is_refused_before_a_cluster_is_made(test: Test
     ended = test(0, result("passed"), str(file))
     assert (ended.code, ended.red_in_junit) == (ExitCode.USAGE, 1)
     assert all('"Than c" is read as description' in words for words in (ended.summary, ended.chat[0]))
-    assert not run.hooks_for.called  # type: ignore[attr-defined]
+    assert not run.platform_choice.choose_and_export.called  # type: ignore[attr-defined]
 
 
 def test_the_renderer_loads_beside_the_scenarios_and_the_verdict_does_not_wait_for_it(
@@ -147,14 +147,14 @@ def test_the_chat_has_the_verdict_also_without_a_report(test: Test, monkeypatch:
 
 
 def test_the_chat_is_notified_once_when_faults_begin(test: Test, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(lifecycle, "open_fault_session", MagicMock())
+    monkeypatch.setattr("holdfast.runner.kubernetes_platform.open_fault_session", MagicMock())
     cluster, profile = MagicMock(context="staging"), MagicMock()
     profile.fault_namespaces = ["shop"]
 
     def break_things() -> None:
         for _ in range(2):  # workers
             lifecycle._lazy_fault_session(
-                cluster, profile, MagicMock(), settings_from({"HOLDFAST_RUN": "r1"}), MagicMock()
+                on_cluster(cluster), profile, MagicMock(), settings_from({"HOLDFAST_RUN": "r1"}), MagicMock()
             )()
         eventually(lambda _: bool(Chat.told), is_(True), 30, "the chat was not told")
 

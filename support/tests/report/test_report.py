@@ -148,7 +148,7 @@ def test_categories_tell_product_suite_and_platform_apart(page_file: Path) -> No
     with new_page() as page:
         page.open(page_file, "#/")
         page.click("Categories")
-        page.wait_for("document.body.innerText.includes('Inconclusive: the cluster or the host failed')")
+        page.wait_for("document.body.innerText.includes('Inconclusive: the platform or the host failed')")
         text = page.text()
     for category in (
         "Failed: a promise is broken",

@@ -17,6 +17,7 @@ from holdfast.kube.errors import Forbidden
 from holdfast.report import feature_text
 from holdfast.report.diagnostics import collect_diagnostics
 from support.tests.controls.control import fake
+from support.tests.fakes.platforms import on_cluster
 from support.tests.report.test_diagnostics import FakeCluster, event, named, pod
 
 LINE = "ERROR: cannot connect with shop_app:{}@tcp(db:3306)/shop"
@@ -58,7 +59,8 @@ def test_logs_are_left_out_if_the_secrets_cannot_be_read() -> None:
 def test_an_error_is_quoted_from_a_log_only_masked(stored: object, expected: list[str]) -> None:
     profile = fake(entries={"front": fake(container="main")}, namespace_of=lambda _: "shop")
     parts = fake(ready_pods=lambda _: [fake(name="site-0")])
-    system = fake(profile=profile, parts=parts, cluster=cluster_that_prints("sesame", stored))
+    cluster = cluster_that_prints("sesame", stored)
+    system = fake(profile=profile, parts=parts, cluster=cluster, platform=on_cluster(cluster))
     assert diagnosis.logged_errors(system) == expected
 
 

@@ -15,7 +15,6 @@ import pytest
 from holdfast import cli
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.explanation import CAUSE, Explanation
-from holdfast.clusters import choice
 from holdfast.commands.test import run
 from holdfast.facts import folders
 from holdfast.facts.writes import WriteCounts
@@ -89,7 +88,7 @@ def test_the_chat_is_notified_of_a_run_that_cannot_start(
     def refuse(_: object) -> None:
         raise Refusal("No cluster answers.", "Start one.", ExitCode.NO_PLATFORM)
 
-    monkeypatch.setattr(choice, "choose_and_export", refuse)
+    monkeypatch.setattr(run.platform_choice, "choose_and_export", refuse)
     monkeypatch.setattr(folders, "reports_dir", lambda: tmp_path)
     with pytest.raises(Refusal):
         run.test([], nodes=1, jobs=1, seed=None, notify=chat, failed=False, in_cluster=False)

@@ -21,6 +21,7 @@ from holdfast.faults import means
 from holdfast.faults.base import Fault
 from holdfast.faults.crashes import PodsKilled, ProcessesKilled
 from holdfast.faults.drain import NodeDrained
+from holdfast.faults.held_down import PodsHeldDown
 from holdfast.faults.node_agent.effects import PodsCutOff
 from holdfast.faults.nodes import ClusterPowerOff, NodeFault
 from holdfast.faults.pods import PodDeleted
@@ -46,6 +47,7 @@ from support.tests.discovery import arrangements as made
 from support.tests.discovery.arrangements import NS
 from support.tests.discovery.test_check import DATABASE, databases
 from support.tests.fakes.api_fake import FakeApi
+from support.tests.fakes.platforms import on_cluster
 
 FOLDERS = ["postgres", "redis", "web", "database"]
 MAILS = {
@@ -70,7 +72,7 @@ POWER: Any = mock.Mock()
 def world_of(api: FakeApi, profile: Profile, subject: str, *, powered: bool = True) -> World:
     unused: Any = None
     platform: Any = mock.Mock() if powered else ExistingProvider([], "")
-    suite = Suite(settings_from(), profile, api.cluster(), platform, Limits(), unused, unused)
+    suite = Suite(settings_from(), profile, on_cluster(api.cluster(), platform), Limits(), unused, unused)
     world = World(suite, "test", subject, tags=frozenset({"disruptive"}))
     world.installation = installation_for(world)
     return world
@@ -184,6 +186,7 @@ POWERLESS, RELEASE = "the node of the primary database loses its power", "a new 
     ("subject", "sentence", "fault"),
     [
         ("orders", FREEZES, ProcessesFrozen([place("orders-db-2")], [], 60)),
+        ("orders", "the primary database is stopped for 20 seconds", PodsHeldDown([place("orders-db-2")], 20)),
         ("notes", KILLED, PodsKilled(NS, ["site-1"])),
         ("notes", 'the database "orders" that it uses crashes', ProcessesKilled(place("orders-db-0"), [])),
         ("orders", "every database is killed without warning", PodsKilled(NS, ["orders-db-0", "orders-db-1"])),

@@ -9,8 +9,8 @@ from holdfast.runner import host_cpu, lifecycle
 from holdfast.scenario.world import Things
 
 BEFORE = "cpu  700 0 200 50 0 0 0 50 0 0\ncpu0 1 2 3\n"
-TOLD = labelled(MEANWHILE, "the cluster's host lost 20 % of its CPU time to its hypervisor (steal)")
-BUSY = labelled(MEANWHILE, "the CPUs of the cluster's host were 98 % busy: stop other programs, and run again")
+TOLD = labelled(MEANWHILE, "this machine lost 20 % of its CPU time to its hypervisor (steal)")
+BUSY = labelled(MEANWHILE, "the CPUs of this machine were 98 % busy: stop other programs, and run again")
 
 
 @pytest.mark.parametrize(
@@ -31,7 +31,6 @@ def test_cpu_shortage_is_reported_above_the_threshold(tmp_path, monkeypatch, cap
         "unexplained_restarts",
         "known_causes",
         "logged_errors",
-        "collect_diagnostics",
     ):
         monkeypatch.setattr(lifecycle, name, lambda *_: [])
     monkeypatch.setattr(host_cpu, "_STAT", stat := tmp_path / "stat")

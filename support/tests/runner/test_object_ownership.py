@@ -11,7 +11,7 @@ from holdfast.faults import drain, janitor
 from holdfast.faults.intents import ByRemoval
 from holdfast.kube.owned import apply_owned
 from holdfast.observer.install import NAMESPACE, ensure_namespace
-from holdfast.observer.leftovers import Leftover, LeftoverTracker
+from holdfast.observer.leftovers import ConfigMapBook, Leftover, LeftoverTracker
 from holdfast.observer.presence import Presence
 from holdfast.profiles.observer import ObserverSection
 from support.tests.fakes.nodes_fake import Nodes
@@ -59,7 +59,7 @@ def grant_uncordon(cluster):
             "configmaps",
             "leftovers-x",
             NAMESPACE,
-            lambda cluster: LeftoverTracker(cluster, "x", "r1", Leftover("", "", "", "")),
+            lambda cluster: LeftoverTracker(ConfigMapBook(cluster, "x"), "r1", Leftover("", "", "", "")),
         ),
     ],
 )

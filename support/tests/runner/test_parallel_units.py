@@ -68,7 +68,9 @@ def test_two_scenarios_of_one_promise_never_share_a_name() -> None:
     """Neither at the same time in two workers, nor one after the other; nor do the shops of one scenario."""
 
     def world(worker: str) -> Any:
-        suite: Any = MagicMock(settings=SimpleNamespace(worker=worker), cluster=SimpleNamespace(mutations=[]))
+        suite: Any = MagicMock(
+            settings=SimpleNamespace(worker=worker), platform=MagicMock(changes=[], runs_on_this_host=False)
+        )
         return lifecycle.begin_scenario(suite, {"JS-205", "smoke"})
 
     names = [world(worker).scenario for worker in ("1", "2", "1", "", "12") for _ in range(20)]

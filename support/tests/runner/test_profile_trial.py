@@ -20,6 +20,7 @@ from holdfast.commands.profile_check.connection_tests import add_connection_resu
 from holdfast.findings import rules
 from holdfast.findings.finding import as_findings
 from holdfast.observer import install, rollout
+from holdfast.observer.in_cluster import ClusterObserver
 from holdfast.observer.observer import Observer
 from holdfast.profiles import Profile, load_profile
 from holdfast.stores.common.store import Store
@@ -38,7 +39,7 @@ WARNING = "server: the NetworkPolicy deny blocks holdfast's pods from port 8000"
 @pytest.fixture
 def observer(tmp_path: Path) -> Iterator[Observer]:
     with real_agent(tmp_path) as port, forwarding_api_server(port, tmp_path) as ways:
-        yield Observer(ways.cluster)
+        yield ClusterObserver(ways.cluster)
 
 
 def profile_of(**sections: Any) -> Profile:

@@ -25,7 +25,8 @@ from types import SimpleNamespace
 from unittest.mock import MagicMock
 from holdfast.runner import lifecycle
 def before_scenario(context, scenario):
-    suite = MagicMock(initial_configs={"": os.environ["SET_UP"]}, cluster=SimpleNamespace(mutations=[]))
+    platform = MagicMock(changes=[], runs_on_this_host=False)
+    suite = MagicMock(initial_configs={"": os.environ["SET_UP"]}, platform=platform)
     suite.settings.keep = "none"
     context.world = context.holdfast_world = lifecycle.begin_scenario(suite, set())
 def after_scenario(context, scenario):

@@ -110,6 +110,7 @@ def test_the_printed_permissions_follow_from_the_promises() -> None:
         "uninstall",
         "argo",
         "replacements",
+        "stops",
     )
     of_the_shop = [use for use in rbac.permission_groups() if use not in ("clusters", *never_demanded)]
     assert rbac.groups_for_profile(PROFILE) == of_the_shop

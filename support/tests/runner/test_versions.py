@@ -7,12 +7,13 @@ from holdfast.kube.errors import error_for
 from holdfast.profiles import load_profile
 from holdfast.runner import versions
 from holdfast.runner.feature_targets import FeatureTarget
+from support.tests.fakes.platforms import on_cluster
 from support.tests.patience import HUNG_S
 
 
 def recorded(monkeypatch, pods, *entries):
-    monkeypatch.setattr(versions, "list_owned_pods", pods)
-    suites = {"p": SimpleNamespace(profile=load_profile("jewelry-shop"), cluster=None)}
+    monkeypatch.setattr("holdfast.runner.kubernetes_platform.list_owned_pods", pods)
+    suites = {"p": SimpleNamespace(profile=load_profile("jewelry-shop"), platform=on_cluster(None))}
     features = [SimpleNamespace(subject=FeatureTarget("p", entry, entry or "all")) for entry in entries]
     return versions.versions_of(features, suites)
 

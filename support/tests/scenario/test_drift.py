@@ -9,7 +9,9 @@ from unittest.mock import MagicMock
 
 import pytest
 
-from holdfast.scenario.cleanup.drift import ConfigSnapshot, has_no_drift_from, snapshot_config, snapshot_related_objects
+from holdfast.platforms.kubernetes.configuration import snapshot_related_objects
+from holdfast.scenario.cleanup.drift import ConfigSnapshot, has_no_drift_from, snapshot_config
+from support.tests.fakes.platforms import on_cluster
 
 SHOP: dict[str, list[dict[str, Any]]] = {
     "deployments": [
@@ -35,7 +37,7 @@ def told(change: Callable[[Objects], object]) -> list[str]:
 
 def read(objects: Objects) -> ConfigSnapshot:
     """The arrangement of a shop of these objects."""
-    return snapshot_config(MagicMock(cluster=MagicMock(list=lambda kind, _: objects.get(kind, []))))
+    return snapshot_config(MagicMock(platform=on_cluster(MagicMock(list=lambda kind, _: objects.get(kind, [])))))
 
 
 @pytest.mark.parametrize(
@@ -84,7 +86,7 @@ def test_a_changed_setting_is_named_without_its_value(change: Callable[[Objects]
 def test_a_fix_to_a_related_object_counts_as_a_change_but_a_status_update_does_not(kind: str) -> None:
     def seen(version: str, **body: Any) -> list[object]:
         objects = {kind: [{"metadata": {"name": "a", "resourceVersion": version}, **body}]}
-        return snapshot_related_objects(MagicMock(cluster=MagicMock(list=lambda asked, _: objects.get(asked, []))))
+        return snapshot_related_objects(MagicMock(list=lambda asked, _: objects.get(asked, [])), MagicMock())
 
     if kind == "secrets":
         assert seen("1", data={"password": "hush"}) == [("a", "1")] != seen("2", data={"password": "other"})

@@ -19,6 +19,7 @@ from holdfast.findings.finding import Stops
 from holdfast.language import step_faults, vocabulary
 from holdfast.language.own_steps import registry
 from holdfast.scenario.guards import safety
+from holdfast.scenario.guards.pod_data import on_kubernetes
 from holdfast.scenario.incident import Incident
 from holdfast.scenario.platform.workloads import PodLoss, Workload, simultaneous_loss
 from holdfast.scenario.world import World
@@ -121,7 +122,7 @@ def test_all_members_do_not_crash_if_an_outage_would_lose_data(world: World, mon
     cache = world.the(Workload, "sessions")
     finding = rules.NO_VOLUME.found("the data is only in memory")
     monkeypatch.setattr(safety, "blocking_findings", lambda _, __, stop: [finding] if stop is Stops.OUTAGE else [])
-    monkeypatch.setattr(safety, "restart_erases_store", lambda *_: False)
+    monkeypatch.setattr(on_kubernetes, "restart_erases_store", lambda *_: False)
     fault = simultaneous_loss({cache: cache.ready_pods()}, PodLoss.CRASH)
     with pytest.raises(Refusal, match="only in memory"):
         safety.require_safe_fault(world, fault, [], "no fault was injected")

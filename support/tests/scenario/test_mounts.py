@@ -12,9 +12,11 @@ import pytest
 
 from holdfast.kube.errors import ApiError, Forbidden
 from holdfast.kube.execution import ExecResult
+from holdfast.platforms.kubernetes.workloads import read_spec
 from holdfast.scenario.platform.mounts import mount_point
 from support.tests.controls.control import fake
 from support.tests.fakes.faults_fakes import FakeCluster, ready_pod
+from support.tests.fakes.platforms import on_cluster
 
 Answer = Callable[[str, Sequence[str]], ExecResult]
 
@@ -24,7 +26,8 @@ def found(folder: str | Path, answer: Answer) -> str:
     pod["spec"]["containers"][0]["volumeMounts"] = [{"name": "data", "mountPath": "/data/"}]
     cluster.put("pods", pod, "shop")
     cluster.answer = answer
-    workload = fake(system=fake(cluster=cluster, namespace="shop"), entry=fake(container="postgres"))
+    system = fake(platform=on_cluster(cluster), namespace="shop")
+    workload = fake(system=system, entry=fake(container="postgres"), spec_of=lambda _: read_spec(pod, "postgres"))
     return mount_point(workload, fake(name="db-0"), str(folder))
 
 

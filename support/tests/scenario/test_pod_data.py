@@ -24,7 +24,7 @@ from holdfast.kube.data_mounts import is_meant_for_data
 from holdfast.kube.execution import ExecResult
 from holdfast.profiles import Profile
 from holdfast.profiles.live import complete_from_cluster
-from holdfast.scenario.guards.pod_data.guard import restart_erases_store
+from holdfast.scenario.guards.pod_data.on_kubernetes import restart_erases_store
 from holdfast.scenario.guards.pod_data.scan import parse_scan, scan_command
 from holdfast.scenario.guards.pod_data.settings import read_settings
 from holdfast.scenario.guards.safety import require_safe_fault
@@ -32,6 +32,7 @@ from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.world import World
 from support.tests.discovery.arrangements import NS
 from support.tests.discovery.controllers import installed
+from support.tests.fakes.platforms import on_cluster
 
 POD = "books-1-0"
 EMPTY_DIR = {"emptyDir": {}}
@@ -75,7 +76,11 @@ def refusal(api, injected=None, **keys):
     """Return why the guard refuses a fault, or an empty string."""
     cluster = api.cluster()
     suite = SimpleNamespace(
-        cluster=cluster, profile=complete_from_cluster(profile(**keys), cluster), run="run", observer=None
+        cluster=cluster,
+        platform=on_cluster(cluster),
+        profile=complete_from_cluster(profile(**keys), cluster),
+        run="run",
+        observer=None,
     )
     world = World(suite, "test")
     world.installation = Installation(world)

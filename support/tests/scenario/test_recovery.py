@@ -17,6 +17,7 @@ from holdfast.scenario.injection.injector import Injector
 from holdfast.scenario.platform.workloads import Workload, WorkloadState, read_pod
 from holdfast.scenario.world import Things
 from support.tests.checks.test_views import POD
+from support.tests.fakes.platforms import on_cluster
 from support.tests.fakes.shop_profile import SHOP
 
 # As a machine tells it.
@@ -64,7 +65,7 @@ def test_every_component_is_asked_for_its_problems() -> None:
 def test_an_unexplained_restart_says_how_the_container_ended() -> None:
     killed = replace(POD, restarts=2, last_end="OOMKilled, exit code 137")
     parts = MagicMock(pods=lambda word: [killed] if word == "background worker" else [])
-    system = MagicMock(profile=SHOP, parts=parts)
+    system = MagicMock(platform=on_cluster(None), profile=SHOP, parts=parts)
     restarts = recovery.Restarts({POD.uid: ("background worker", POD.name, 1)})
     assert restarts.unexpected(system) == [f"{POD.name} has restarted once (OOMKilled, exit code 137)"]
     restarts.hit_pods.add(POD.name)
@@ -86,7 +87,7 @@ def test_an_unexplained_restart_says_how_the_container_ended() -> None:
 def test_a_restart_by_the_liveness_probe_is_reported_with_that_cause(events: list[str], why: str) -> None:
     restarted = replace(POD, name="django-1", uid="u1", restarts=1, last_end="Error, exit code 137")
     parts = MagicMock(pods=lambda word: [restarted] if word == "application" else [])
-    system = MagicMock(profile=SHOP, parts=parts)
+    system = MagicMock(platform=on_cluster(None), profile=SHOP, parts=parts)
     system.cluster.list.return_value = [
         {"message": message, "lastTimestamp": "2026-01-01T10:00:05Z"} for message in events
     ]
@@ -99,7 +100,11 @@ def test_a_restart_by_the_liveness_probe_is_reported_with_that_cause(events: lis
 
 def test_a_proper_name_that_was_hit_has_no_article() -> None:
     restarted = replace(POD, name="django-1", uid="u1", restarts=2)
-    system = MagicMock(profile=SHOP, parts=MagicMock(pods=lambda word: [restarted] if word == "application" else []))
+    system = MagicMock(
+        platform=on_cluster(None),
+        profile=SHOP,
+        parts=MagicMock(pods=lambda word: [restarted] if word == "application" else []),
+    )
     system.cluster.list.return_value = [{"message": message, "lastTimestamp": "2026"} for message in (FAILED, KILLED)]
     (told,) = recovery.Restarts({"u0": ("dash", "dash-0", 0)}, {"dash-0"}).unexpected(system)
     assert told.startswith("django-1 has restarted 2 times (its liveness probe failed after dash was hit")
@@ -109,10 +114,14 @@ def test_a_proper_name_that_was_hit_has_no_article() -> None:
 def test_a_restart_that_no_fault_explains_is_the_cause_of_a_red_scenario(
     monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str], lasting: list[Injection]
 ) -> None:
-    for name in ("describe_faults_of_other_runs", "known_causes", "logged_errors", "collect_diagnostics"):
+    for name in ("describe_faults_of_other_runs", "known_causes", "logged_errors"):
         monkeypatch.setattr(lifecycle, name, lambda *_: [])
     restarted = replace(POD, name="django-1", uid="u1", restarts=1)
-    system = MagicMock(profile=SHOP, parts=MagicMock(pods=lambda word: [restarted] if word == "application" else []))
+    system = MagicMock(
+        platform=on_cluster(None),
+        profile=SHOP,
+        parts=MagicMock(pods=lambda word: [restarted] if word == "application" else []),
+    )
     system.cluster.list.return_value = [{"message": message, "lastTimestamp": "2026"} for message in (FAILED, KILLED)]
     world = MagicMock(things=Things(), installation=system, contradiction="")
     restarts = recovery.Restarts({"u0": ("database", "db-0", 0)}, {"db-0"})

@@ -16,6 +16,7 @@ from holdfast.language.vocabulary import phrases_by_type
 from holdfast.scenario.injection.hits import Whom
 from holdfast.scenario.platform.workloads import Pod, PodLoss, Workload
 from holdfast.stores.common import failures
+from support.tests.fakes.platforms import on_cluster
 
 POD = Pod("db-0", "uid", "10.0.0.1", "node-1", True, "", {}, 0, False, "")
 VICTIMS = {victim.name: victim for victim in failures.victims("database")}
@@ -25,7 +26,7 @@ NO_WORLD: Any = None  # any use of it fails the test
 @pytest.fixture
 def incident(monkeypatch: pytest.MonkeyPatch) -> MagicMock:
     """Return the incident that every fault of a store begins with. Its `inject` returns the fault."""
-    mock = MagicMock(primary=POD, store=Workload(MagicMock(), "database"))
+    mock = MagicMock(primary=POD, store=Workload(MagicMock(platform=on_cluster(None)), "database"))
     mock.inject.side_effect = lambda fault, *_: fault
     monkeypatch.setattr(failures, "prepare_failover", lambda *_: mock)
     return mock
@@ -36,13 +37,13 @@ def incident(monkeypatch: pytest.MonkeyPatch) -> MagicMock:
     [(PodLoss.CRASH, ProcessesKilled), (PodLoss.KILL, PodsKilled), (PodLoss.SHUTDOWN, PodDeleted)],
 )
 def test_a_loss_builds_the_declared_fault(loss: PodLoss, fault_class: type) -> None:
-    fault = Workload(MagicMock(), "database").lost(POD, loss)
+    fault = Workload(MagicMock(platform=on_cluster(None)), "database").lost(POD, loss)
     assert type(fault) is fault_class
     assert fault.kind in loss.means.kinds
 
 
 def test_the_default_loss_is_the_gentlest() -> None:
-    assert isinstance(Workload(MagicMock(), "database").lost(POD), PodDeleted)
+    assert isinstance(Workload(MagicMock(platform=on_cluster(None)), "database").lost(POD), PodDeleted)
 
 
 @pytest.mark.usefixtures("incident")
@@ -104,7 +105,7 @@ def test_a_node_fails_as_its_fault_says(failure: NodeFailure, kind: str, method:
 @pytest.mark.parametrize("value", ["killed", "deleted softly"])
 def test_a_string_is_an_error_with_a_remedy(value: Any) -> None:
     with pytest.raises(Unknown) as raised:
-        Workload(MagicMock(), "database").lost(POD, value)
+        Workload(MagicMock(platform=on_cluster(None)), "database").lost(POD, value)
     assert value in raised.value.explanation.headline
     assert "PodLoss.SHUTDOWN" in raised.value.explanation.remedies[0]
 

@@ -24,7 +24,7 @@ from holdfast.base.matchers import without_complaints
 from holdfast.base.waiting import Deadline, eventually, fixed_interval
 from holdfast.observer.agent.probes import probe_from
 from holdfast.observer.agent.queries import run_query
-from holdfast.observer.observer import Observer
+from holdfast.observer.observer import SingleObserver
 from holdfast.observer.plan import ProbePlan
 from holdfast.verdicts.attempts import Attempt, Journal
 from support.tests.fakes.config_maps import ConfigMaps
@@ -142,7 +142,7 @@ class SteppedRun:
         return SimpleNamespace(attempts=self.attempts)
 
 
-class InProcessObserver(Observer):
+class InProcessObserver(SingleObserver):
     """An observer that runs its queries in the test's process. Queries to the ports in `dropped` time out."""
 
     def __init__(self, services: Mapping[str, str] | None = None) -> None:

@@ -11,6 +11,7 @@ from holdfast.stores.kafka.brokers import Brokers
 from holdfast.stores.kafka.section import KafkaSection
 from support.tests.controls.control import fake
 from support.tests.explained import raises_explained
+from support.tests.fakes.platforms import on_cluster
 from support.tests.stores.lab import STORES_NAMESPACE, FakeStoreCluster
 
 PODS = [fake(name="kafka-0", ip="10.244.0.7"), fake(name="kafka-1", ip="10.244.0.8")]
@@ -20,7 +21,7 @@ DNS = {"kafka-0.example.org": ["192.0.2.7"], "kafka-0.internal.example.org": ["1
 def bootstrap_hosts(advertised: str, **keys: Any) -> list[str]:
     entry = KafkaSection.model_validate({"statefulset": "kafka", "user": "app", "password": "passwords/right", **keys})
     observer = fake(ask_dns=lambda name: DNS.get(name, []))
-    system = fake(cluster=FakeStoreCluster(), namespace=STORES_NAMESPACE, observer=observer)
+    system = fake(platform=on_cluster(FakeStoreCluster()), namespace=STORES_NAMESPACE, observer=observer)
     brokers: Any = Brokers(fake(name="kafka", system=system, entry=entry, pods=lambda: PODS), entry)
     brokers.fetch_view = lambda _: fake(brokers={0: (advertised, 9092)}, pods=PODS)
     return [host for host, _ in brokers.bootstrap_settings()["brokers"]]

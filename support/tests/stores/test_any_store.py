@@ -51,6 +51,7 @@ from support.tests.checks.test_views import CACHE, POD, watched
 from support.tests.controls.control import fake
 from support.tests.explained import raises_explained
 from support.tests.fakes.faults_fakes import FakeCluster, shop
+from support.tests.fakes.platforms import on_cluster
 from support.tests.profiles.test_settings import ORDERS, written
 from support.tests.stores.test_one_database import NAMES, SPACE, Orders, world  # noqa: F401 (a fixture)
 
@@ -235,8 +236,10 @@ def test_sentinels_may_report_the_master_by_ip_address() -> None:
 
 def _cache(cluster: FakeCluster, answer: Any = None) -> RedisStore:
     entry = RedisSection.model_validate({"statefulset": "db", "container": "redis"})
-    profile = fake(entry=lambda _: entry, allow=fake(node_agent=""))
-    system: Any = fake(cluster=cluster, namespace="shop", secret=str, profile=profile)
+    profile = fake(entry=lambda _: entry, allow=fake(node_agent=""), cluster=fake(namespace="shop"))
+    system: Any = fake(
+        cluster=cluster, platform=on_cluster(cluster), namespace="shop", run="run", secret=str, profile=profile
+    )
     store = RedisStore(system, "cache")
     store.pods = lambda: [POD]  # type: ignore[method-assign]
     store.send_commands = answer  # type: ignore[method-assign]

@@ -8,7 +8,7 @@ import pytest
 
 from holdfast.base.errors import Skipped, Unknown
 from holdfast.kube import ApiError
-from holdfast.scenario.guards.pod_data.guard import restarts_container
+from holdfast.scenario.guards.pod_data.on_kubernetes import restarts_container
 from holdfast.stores.common import api_outage
 from holdfast.stores.postgres.managers.patroni.rules import check_configuration
 from support.tests.fakes.faults_fakes import FakeCluster

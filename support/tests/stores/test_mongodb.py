@@ -153,7 +153,7 @@ def test_only_a_clean_reply_is_ok_and_only_not_primary_is_a_definite_failure(rep
     ],
 )
 def test_a_short_name_gets_its_namespace(host, reached):
-    assert qualify_host(host, ["mongo-0"], "shop") == reached
+    assert qualify_host(host, ["mongo-0"], "{}.shop".format) == reached
 
 
 def member(name, *, leads=False, term=2, second=100, priority=1, source="a", primary="a"):

@@ -24,6 +24,7 @@ from holdfast.stores.redis.kind import RedisStore
 from support.tests.controls.control import fake
 from support.tests.explained import raises_explained
 from support.tests.fakes.faults_fakes import FakeCluster, node_object, ready_pod
+from support.tests.fakes.platforms import on_cluster
 from support.tests.profiles.test_settings import ORDERS, written
 
 SPACE, NAMES = "databases", [f"orders-db-{number}" for number in range(3)]
@@ -106,6 +107,7 @@ def build_world(cluster: FakeCluster, members: Any, profile: str) -> World:
     suite: Any = fake(
         profile=complete_from_cluster(load_profile(profile), cluster.as_cluster()),
         cluster=cluster,
+        platform=on_cluster(cluster),
         run="run",
         limits=Limits(at_rest=0.3),
         observer=lambda: members,

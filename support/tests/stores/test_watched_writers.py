@@ -16,7 +16,7 @@ from holdfast.checks.endurance.measuring import keep_measuring
 from holdfast.facts import folders
 from holdfast.faults.base import Injection
 from holdfast.observer import presence
-from holdfast.observer.observer import Observer
+from holdfast.observer.in_cluster import ClusterObserver
 from holdfast.observer.relay import relay
 from holdfast.scenario.traffic.traffic_guard import start_traffic
 from holdfast.stores.common import ledger
@@ -73,7 +73,7 @@ def watch(world: Any, nodes: Any, count: Callable[[], int], *, is_sudden: bool) 
 
     world.suite.settings = settings_from({})
     observer: Any = world.installation.observer
-    real = Observer(nodes, "run")
+    real = ClusterObserver(nodes, "run")
     for name in ("start", "standby_for", "existing_pods", "avoided"):
         setattr(observer, name, getattr(real, name))
     ((world.subject, entry),) = world.suite.profile.stores.items()

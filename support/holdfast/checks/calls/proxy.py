@@ -12,6 +12,7 @@ from holdfast.faults.processes import ContainerRef
 from holdfast.kube import Json
 from holdfast.kube.meshes import containers_without_sidecars
 from holdfast.kube.workloads import is_ready
+from holdfast.profiles.workload import WorkloadSection
 from holdfast.scenario.platform.installation import Installation
 
 _RECENT_S = 600  # seconds of log that are read: the longest scenario is shorter
@@ -48,16 +49,31 @@ class CallProxy:
             if kind in _HTTP_ONLY:
                 raise Unknown(f"the {service} is called over gRPC, where the proxy cannot do this: {plan}")
             plan = ",".join([kind, *(_GRPC_CODES.get(option, option) for option in options)])
-        return ProxyFault(self.place, self.control_port, route, service, plan, seconds)
+        return self.system.platform.faults.proxy_fault(self.place, self.control_port, route, service, plan, seconds)
 
     def calls(self, service: str, since_s: int = _RECENT_S) -> list[Json]:
         """Return the proxy's log entries for the calls to a service that ended in the last `since_s` seconds."""
         route, place = self.route(service), self.place
-        text = self.system.cluster.logs(place.namespace, place.pod, place.container, since_s=since_s)
+        text = self.system.platform.logs(place.namespace, place.pod, place.container, since_s=since_s)
         lines = [
             json.loads(line) for line in text.splitlines() if line.startswith("{") and _BAD_REQUEST_MARKER not in line
         ]
         return [line for line in lines if line["route"] == route]
+
+
+def _ready_instances(system: Installation, service: str) -> list[ContainerRef]:
+    """Return the main container of each ready instance behind a service that is no entry of the profile."""
+    if system.platform.why_not_kubernetes:
+        workloads = {service: WorkloadSection.model_construct(service=service)}
+        pods = system.platform.instances(system.profile.model_copy(update={"workloads": workloads})).ready_pods(service)
+        return [ContainerRef(system.namespace, pod.name, "") for pod in pods]
+    selector = system.cluster.get("services", service, system.namespace)["spec"]["selector"]
+    labels = ",".join(f"{name}={value}" for name, value in selector.items())
+    return [
+        ContainerRef(system.namespace, body["metadata"]["name"], containers_without_sidecars(body["spec"])[0]["name"])
+        for body in system.cluster.list("pods", system.namespace, labels)
+        if is_ready(body)
+    ]
 
 
 def find_proxy(system: Installation) -> CallProxy:
@@ -65,15 +81,11 @@ def find_proxy(system: Installation) -> CallProxy:
     section = system.profile.fault_proxy
     if section is None:
         raise Unknown("the profile names no fault proxy")
-    selector = system.cluster.get("services", section.service, system.namespace)["spec"]["selector"]
-    labels = ",".join(f"{name}={value}" for name, value in selector.items())
-    ready = [body for body in system.cluster.list("pods", system.namespace, labels) if is_ready(body)]
+    ready = _ready_instances(system, section.service)
     if len(ready) != 1:
         raise Unknown(f"{len(ready)} pods of {section.service} are ready, and exactly one is needed")
-    place = ContainerRef(
-        system.namespace, ready[0]["metadata"]["name"], containers_without_sidecars(ready[0]["spec"])[0]["name"]
-    )
-    route_table = system.cluster.exec(
+    (place,) = ready
+    route_table = system.platform.exec(
         place.namespace, place.pod, ["printenv", "ROUTES"], container=place.container
     ).stdout
     lines = [line.split() for line in route_table.splitlines() if line.strip()]  # name, protocol, port, target

@@ -70,7 +70,7 @@ def find_spans(system: Installation, request: str, deadline: Deadline) -> list[T
         raise Unknown("the profile names no tracing backend (key `traces`)")
     url = httpx.URL(system.profile.traces.url)
     if "." not in url.host:  # a short Service name, which does not resolve from the observer's namespace
-        url = url.copy_with(host=f"{url.host}.{system.namespace}")
+        url = url.copy_with(host=system.platform.host_of(system.namespace, url.host))
     response = system.observer.ask_http(f"{url}/api/traces/{trace_id(request)}", within=deadline.left(_QUERY_TIMEOUT_S))
     traces = (response.json() or {}).get("data")
     if not traces:

@@ -10,9 +10,9 @@ from typing import cast
 
 from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.checks.endurance.ingress_route import Detour, IngressRoute
-from holdfast.kube import ApiError, Cluster
-from holdfast.observer.observer import AgentClient, Observer
-from holdfast.observer.placement import is_being_removed
+from holdfast.kube import ApiError
+from holdfast.observer.agent_client import Agent
+from holdfast.observer.observer import Observer
 from holdfast.observer.plan import Spec
 from holdfast.observer.relay.plans import rerouted
 from holdfast.observer.relay.relay import Relay
@@ -30,7 +30,6 @@ class Handover:
     relay: Relay
     plan: Spec
     observer: Observer
-    cluster: Cluster
     route: IngressRoute | None = None
     filler: Spec | None = None  # the page request that takes the place of most journeys in a long run
     moves: list[tuple[float, str]] = field(default_factory=list)  # the time on the runner's clock, and a description
@@ -61,15 +60,15 @@ class Handover:
             if self.relay.node != prepared_for or SYSTEM_CLOCK.now() - prepared_at > _STANDBY_CHECK_S:
                 prepared_for, prepared_at = self.relay.node, SYSTEM_CLOCK.now()
                 with contextlib.suppress(ApiError, ObserverError):
-                    self.observer.standby_for(cast(AgentClient, self.relay.current.agent))
+                    self.observer.standby_for(cast(Agent, self.relay.current.agent))
             SYSTEM_CLOCK.sleep(CHECK_S)
 
     def _check(self) -> None:
         """Move the traffic if that is needed and possible. Raises `ApiError` or `ObserverError`."""
         relay = self.relay
-        agent = cast(AgentClient, relay.current.agent)
+        agent = cast(Agent, relay.current.agent)
         pods = self.observer.existing_pods()
-        relay.note_existing([used for used in relay.agents if cast(AgentClient, used).pod in pods])
+        relay.note_existing([used for used in relay.agents if cast(Agent, used).pod in pods])
         detour = self.route.find_detour() if self.route else None
 
         if agent.pod not in pods or self._stays_silent():
@@ -80,7 +79,7 @@ class Handover:
             self._move(agent, relay.current.stop_reason, detour)
         elif detour:
             self._move(agent, detour.reason, detour)
-        elif is_being_removed(self.cluster, agent.node) and (successor := self.observer.standby_for(agent)):
+        elif self.observer.is_being_removed(agent.node) and (successor := self.observer.standby_for(agent)):
             self._move(successor, f"the observer's node {agent.node} was drained")
 
     def _stays_silent(self) -> bool:
@@ -90,7 +89,7 @@ class Handover:
         self._suspect_since = min(self._suspect_since, now) if is_silent else inf
         return now - self._suspect_since >= SILENCE_S
 
-    def _move(self, agent: AgentClient, reason: str, detour: Detour | None = None, doubted_from: float = inf) -> None:
+    def _move(self, agent: Agent, reason: str, detour: Detour | None = None, doubted_from: float = inf) -> None:
         """Continue the traffic from this observer, and through the `detour` if there is one."""
         if self.relay.is_over:
             return

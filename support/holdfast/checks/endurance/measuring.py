@@ -14,6 +14,7 @@ from holdfast.checks.web.site import SiteInstallation
 from holdfast.checks.web.visitors import PageTraffic, filler_probe
 from holdfast.facts.caveats import attach_caveat
 from holdfast.facts.timeline import TimelineEvent
+from holdfast.journeys.client.traffic import ClientTraffic
 from holdfast.journeys.repeated import JourneyTraffic
 from holdfast.observer.agent.write_budget import FULL_RATE_JOURNEYS
 from holdfast.observer.relay.relay import Relay
@@ -82,8 +83,9 @@ def _prolong(world: World, traffic: Traffic) -> _LongTraffic:
     run.relay_through(start_relay)
     site = _site_of(traffic)
     system = world.installation
-    handover = Handover(relays[0], run.plan, system.observer, system.cluster, IngressRoute.of(site) if site else None)
-    if not traffic.specification.consumers:  # a second consumer would take the first one's messages
+    handover = Handover(relays[0], run.plan, system.observer, IngressRoute.of(site) if site else None)
+    # A second consumer would take the first one's messages, and a team's client runs only on this machine.
+    if not (traffic.specification.consumers or isinstance(traffic, ClientTraffic)):
         handover.start()
     if isinstance(traffic, JourneyTraffic):
         traffic.count_journeys = lambda: relays[0].full_attempts

@@ -114,7 +114,7 @@ def read_certificates(system: Installation) -> Certificates:
             )
     attach_table("Certificates", ["ingress address", "certificate", "valid until"], rows)
     unreached = [f"through {name}: not connected: {result['error']}" for name, result in failed]
-    return Certificates(handshakes, system.cluster.now(), lambda: _ingress_tls_problems(system, handshakes), unreached)
+    return Certificates(handshakes, system.platform.now(), lambda: _ingress_tls_problems(system, handshakes), unreached)
 
 
 def _run_handshakes(system: Installation, base: str, authorities: str) -> list[Mapping[str, Any]]:
@@ -173,7 +173,7 @@ def _tls_secret_problems(system: Installation, name: str, handshakes: Sequence[H
     if any(handshake.chain[:1] == [stored] for handshake in handshakes):
         return []
     return [
-        *_validity_problems(stored, 0, system.cluster.now(), 0),
+        *_validity_problems(stored, 0, system.platform.now(), 0),
         f"its certificate ({_describe_certificate(stored)}) is not the one served",
     ]
 

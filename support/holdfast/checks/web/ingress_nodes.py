@@ -60,15 +60,19 @@ def request_at_every_address(system: Installation) -> PageResponses:
             f"but {system.profile.title} has its own Python `Installation` class"
         )
     site = system.profile.site
-    pod_counts = [
-        len({endpoint.ip for endpoint in system.service_reader.endpoints_of(service)})
-        for service in _website_services(system)
-    ]
-    times = min(_MAX_REQUESTS, _REQUESTS_PER_POD * max([1, *pod_counts]))
+    times = min(_MAX_REQUESTS, _REQUESTS_PER_POD * max([1, *_pod_counts(system)]))
     pages = {name: _worst_response(client, site, times) for name, client in system.clients_by_address.items()}
     require_observer_not_blocked(system, pages.values())
     _require_known_page(system, pages.values())
     return PageResponses(site, pages, lambda: _diagnose_failed_pages(system, pages.values()))
+
+
+def _pod_counts(system: Installation) -> list[int]:
+    """Return how many pods each layer of the website has."""
+    if system.platform.why_not_kubernetes:
+        return [len(system.parts.pods(name)) for name in system.profile.site.workloads]
+    services = _website_services(system)
+    return [len({endpoint.ip for endpoint in system.service_reader.endpoints_of(name)}) for name in services]
 
 
 def _require_known_page(system: Installation, pages: Collection[HttpResponse]) -> None:
@@ -109,6 +113,8 @@ def _website_services(system: Installation) -> list[str]:
 
 def _diagnose_failed_pages(system: Installation, pages: Collection[HttpResponse]) -> list[str]:
     """Return what is wrong with the website's Ingresses and Services, or else with its NetworkPolicies."""
+    if system.platform.why_not_kubernetes:
+        return []
     problems = [
         *explain_unknown_host(system, pages),
         *_describe_dead_services(system),

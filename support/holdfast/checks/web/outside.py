@@ -64,7 +64,7 @@ def start_with_outside_traffic(system: Installation, begin: Callable[[float], Tr
         _attach_caveat(system)
         return traffic
     agent = HostAgent()
-    network = HostNetwork(system.cluster.version)
+    network = HostNetwork(system.platform.now if system.platform.why_not_kubernetes else system.cluster.version)
     system.clean_up("end the observer on this machine", agent.close)
     system.clean_up("stop watching the network of this machine", network.close)
     shares_rate_limit = 2 * rate > system.profile.most_per_second
@@ -83,11 +83,11 @@ def start_with_outside_traffic(system: Installation, begin: Callable[[float], Tr
             traffic.run.stop(0.0)
         raise
     traffic.running_probes.main_run = traffic.run
-    _add_outside_group(traffic, shares_rate_limit=shares_rate_limit)
+    _add_outside_group(traffic, system.platform.noun, shares_rate_limit=shares_rate_limit)
     return traffic
 
 
-def _add_outside_group(traffic: Traffic, *, shares_rate_limit: bool) -> None:
+def _add_outside_group(traffic: Traffic, place: str, *, shares_rate_limit: bool) -> None:
     """Have the requests from outside judged as a group of their own, and enlarge the samples by that group's share."""
     spec = traffic.specification
     inside = spec.groups or {traffic.leading: "inside"}
@@ -97,8 +97,8 @@ def _add_outside_group(traffic: Traffic, *, shares_rate_limit: bool) -> None:
             min_requests_in_release=spec.min_requests_in_release + spec.min_requests_in_release // len(inside),
             min_requests_since_fault=spec.min_requests_since_fault + spec.min_requests_since_fault // len(inside),
         )
-    titles = {name: f"{title} from inside the cluster" for name, title in spec.titles.items()}
-    titles[OUTSIDE] = "looks at pages from outside the cluster"
+    titles = {name: f"{title} from inside {place}" for name, title in spec.titles.items()}
+    titles[OUTSIDE] = f"looks at pages from outside {place}"
     traffic.specification = replace(
         spec, peer_probes=[*spec.peer_probes, OUTSIDE], groups={**inside, OUTSIDE: OUTSIDE}, titles=titles
     )
@@ -158,6 +158,8 @@ def _should_request_from_outside(system: Installation) -> bool:
     """
     if not system.profile.site.from_outside:
         return False
+    if system.platform.why_not_kubernetes:
+        return True
     local_api_host = os.environ.get("KUBERNETES_SERVICE_HOST")
     return not (
         local_api_host and urlsplit(system.cluster.server).hostname in (local_api_host, "kubernetes.default.svc")
@@ -167,6 +169,8 @@ def _should_request_from_outside(system: Installation) -> bool:
 def _page_probe(system: Installation, agent: HostAgent, rate: float) -> HttpProbe:
     """Return the probe that requests the page from this machine. Raise Unknown if a first request fails."""
     base, site = system.profile.site.seen_from_outside()
+    if site.login:
+        raise Unknown("`from_outside` does not verify TLS, so it cannot send the password in the website's `url`")
     client = _HostClient(agent, base, site.host)
     page = open_page(client, site)
     if problem := page_problem(page, site):

@@ -31,9 +31,14 @@ class _UpgradesToHttps(Protocol):
         """Switch to HTTPS for all further requests."""
 
 
+def page_headers(site: Web) -> dict[str, str]:
+    """Return the headers of a request for the profile's page."""
+    return {**BROWSER_HEADERS, **site.login}
+
+
 def open_page(client: PageClient, site: Web) -> HttpResponse:
     """Request the profile's page, following same-host redirects and adding up their time."""
-    response = client.send("GET", site.page, headers=BROWSER_HEADERS)
+    response = client.send("GET", site.page, headers=page_headers(site))
     for _ in range(_MAX_REDIRECTS):
         location = urlsplit(urljoin(site.url + response.path, response.headers.get("location", "")))
         is_https_upgrade = (site.scheme, location.scheme, location.hostname) == ("http", "https", site.hostname)
@@ -47,7 +52,7 @@ def open_page(client: PageClient, site: Web) -> HttpResponse:
             client.secure(location.port)
         path = f"{location.path}?{location.query}" if location.query else location.path
         waited = response.seconds
-        response = client.send("GET", path, headers=BROWSER_HEADERS)
+        response = client.send("GET", path, headers=page_headers(site))
         response = replace(response, seconds=response.seconds + waited)
     return response
 

@@ -13,6 +13,7 @@ from holdfast.checks.workloads import fault_window
 from holdfast.facts.attach import attach_text
 from holdfast.facts.caveats import attach_caveat
 from holdfast.facts.writes import attach_writes
+from holdfast.journeys.client.traffic import ClientTraffic
 from holdfast.journeys.records import VISIBILITY_TIMEOUT_S
 from holdfast.journeys.repeated import JourneyTraffic
 from holdfast.observer.agent.runs import JOURNEY_LIMIT_MESSAGE
@@ -134,7 +135,8 @@ def _compare(incident: Incident | _FaultWithoutIncident) -> LedgerVerdict:
     rows = traffic.listed()
     if rows is None:
         raise Unknown("there was no write traffic, so there is nothing to look for: an action needs `confirmed_by`")
-    return compare_writes(traffic.writes_to_compare(), rows, "the website", incident.fault_started_at)
+    place = traffic.specification.target if isinstance(traffic, ClientTraffic) else "the website"
+    return compare_writes(traffic.writes_to_compare(), rows, place, incident.fault_started_at)
 
 
 def has_every_write_once(needed: int = MIN_SUCCESSES) -> ComplaintMatcher[LedgerVerdict]:
@@ -160,6 +162,8 @@ def assert_every_write_once(world: World) -> None:
     if isinstance(traffic, JourneyTraffic):
         within = traffic.visibility_timeout_s
         _warn_of_undetectable_duplicates(traffic)
+    elif isinstance(traffic, ClientTraffic) and traffic.is_read_back:
+        attach_caveat(f"A second copy of what {traffic.specification.target} writes would not have been found.")
     reader = _Reader(incident, within)
     all_there = has_every_write_once(traffic.specification.min_writes)
 
@@ -231,6 +235,8 @@ def _report_wrong_writes(
         if ledger.lost or ledger.altered:
             hint = Detail("Waited", f"{waited:.0f} s; if writes are shown later, raise `wait_s` of the reading action")
             explanation = replace(explanation, details=[*explanation.details, hint])
+    elif isinstance(traffic, ClientTraffic):
+        explanation = _with_record_ids(explanation, traffic, ledger)
 
     lost_names = set(ledger.lost)
     lost = [write for write in traffic.writes_to_compare() if format_write_id(write.probe, write.seq) in lost_names]
@@ -246,7 +252,9 @@ def _report_wrong_writes(
     return Broken(explanation, broken.timeline)
 
 
-def _with_record_ids(explanation: Explanation, traffic: JourneyTraffic, ledger: LedgerVerdict) -> Explanation:
+def _with_record_ids(
+    explanation: Explanation, traffic: JourneyTraffic | ClientTraffic, ledger: LedgerVerdict
+) -> Explanation:
     """Add the advice to look at the first few wrong records."""
     wrong_names: list[str] = []
     for names in ledger.defects.values():

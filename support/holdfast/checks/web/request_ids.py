@@ -78,7 +78,7 @@ def _read_recent_logs(system: Installation) -> Mapping[str, str]:
         for pod in system.parts.pods(workload):
             pods[pod.name_from(system.namespace)] = system.profile.entry(workload)
     return {
-        name: system.cluster.logs(*resolve(name, system.namespace), entry.container, since_s=_RECENT_S)
+        name: system.platform.logs(*resolve(name, system.namespace), entry.container, since_s=_RECENT_S)
         for name, entry in pods.items()
     }
 

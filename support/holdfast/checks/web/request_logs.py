@@ -61,7 +61,7 @@ def request_from_front_pod(system: Installation) -> CustomerRequests:
         raise Unknown(f"the {front} has no ready pod to send the request from")
     ((service, ports),) = system.profile.entry(serving).services.items()
     if system.profile.shared_name(front):
-        service += f".{system.namespace}"
+        service = system.platform.host_of(system.namespace, service)
     urls = [f"http://{service}:{port}{system.version_page}" for port in sorted(ports)]
     return CustomerRequests(
         [_curl(system, pods[0].name_from(system.namespace), container, url) for url in urls], [serving]
@@ -73,7 +73,7 @@ def _curl(system: Installation, pod: str, container: str, url: str) -> HttpRespo
     sent_id = request_id(system.run)
     command = ["curl", "-s", "-S", "--noproxy", "*", "--max-time", "5", "-H", f"X-Request-ID: {sent_id}"]
     command += ["-w", f"\n{_MARK}%{{http_code}} %{{time_total}}", url]
-    result = system.cluster.exec(*resolve(pod, system.namespace), command, container=container)
+    result = system.platform.exec(*resolve(pod, system.namespace), command, container=container)
     text, _, trailer = result.stdout.rpartition(f"\n{_MARK}")
     status, seconds = trailer.split() if trailer else ("0", "0")
     return HttpResponse("GET", url, int(status), text, {"x-request-id": sent_id}, float(seconds), result.stderr.strip())
@@ -146,7 +146,7 @@ def read_request_logs(system: Installation, requests: TimedResponses, workloads:
 def _lines_by_id(system: Installation, pod: str, container: str, wanted: frozenset[str]) -> Counter[str]:
     """Count the container's recent JSON log lines for each of the wanted request IDs."""
     try:
-        text = system.cluster.logs(*resolve(pod, system.namespace), container, since_s=_RECENT_S)
+        text = system.platform.logs(*resolve(pod, system.namespace), container, since_s=_RECENT_S)
     except ApiError as error:
         raise Unknown(f"the log of {pod} cannot be read: {error}") from error
     logged = (str(parse_json_line(line).get("request_id")) for line in text.splitlines() if '"request_id"' in line)

@@ -24,10 +24,13 @@ def all_secrets(system: Installation, used: Mapping[str, str]) -> Mapping[str, s
     All of them are registered for redaction.
     """
     kinds = dict(used)
-    for body in system.cluster.list("secrets", system.namespace):
-        for key, encoded in body.get("data", {}).items():
-            value = base64.b64decode(encoded).decode(errors="replace")
-            kinds[value] = "key" if key.endswith("KEY") else "password"
+    if system.platform.why_not_kubernetes:
+        kinds |= dict.fromkeys(system.platform.stored_secrets(system.profile), "password")
+    else:
+        for body in system.cluster.list("secrets", system.namespace):
+            for key, encoded in body.get("data", {}).items():
+                value = base64.b64decode(encoded).decode(errors="replace")
+                kinds[value] = "key" if key.endswith("KEY") else "password"
     for value in kinds:
         REDACTOR.register(value)
     return {value: kind for value, kind in kinds.items() if len(value) >= _MIN_SECRET_LENGTH}

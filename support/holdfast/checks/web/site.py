@@ -20,6 +20,8 @@ class SiteInstallation(Installation):
         There are none for a Service URL. If no node runs an ingress controller, the host name itself is used.
         """
         site = self.profile.site
+        if self.platform.why_not_kubernetes:
+            return super().ingress_by_node
         if site.service:
             return {}
         if site.address:
@@ -36,7 +38,7 @@ class SiteInstallation(Installation):
         """An HTTP client for each ingress address, by name."""
         site = self.profile.site
         bases = {name: f"{site.scheme}://{address}" for name, address in self.ingress_by_node.items()}
-        if site.service:
+        if not bases:
             inside = site.host.replace(site.service, f"{site.service}.{self.namespace}", 1)
             bases = {f"the Service {site.service}": f"{site.scheme}://{inside}"}
         return {

@@ -5,17 +5,24 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, replace
 from functools import partial
+from typing import Any
 
 from holdfast.base.english import the
 from holdfast.base.errors import Unknown
+from holdfast.base.explanation import Explanation
 from holdfast.checks.web import outside
 from holdfast.checks.web.ingress import explain_unknown_host, paths_of_other_backends
 from holdfast.checks.web.observer_blocked import require_observer_not_blocked
-from holdfast.checks.web.pages import BROWSER_HEADERS, expected_text, open_page, page_problem
+from holdfast.checks.web.pages import BROWSER_HEADERS, expected_text, open_page, page_headers, page_problem
 from holdfast.checks.web.site import SiteInstallation
 from holdfast.journeys import repeated
+from holdfast.journeys.client import traffic as client_traffic
 from holdfast.journeys.customer import describe_website
+from holdfast.observer.agent.failure import NetworkFailure
+from holdfast.observer.agent_client import http_answer
 from holdfast.observer.plan import MAX_PROBE_RUN_S, HttpProbe, ProbePlan, Spec
+from holdfast.scenario.guards.safety import require_free_space_in_stores
+from holdfast.scenario.platform.installation import RESPONSE_TIMEOUT_S
 from holdfast.scenario.traffic import THROUGH, Traffic
 from holdfast.scenario.traffic.spec import TrafficSpec
 
@@ -64,8 +71,21 @@ def _page_probe(system: SiteInstallation, name: str, rate: float, base: str = ""
         require_observer_not_blocked(system, [page])
         details = "; ".join([*explain_unknown_host(system, [page]), problem])
         raise Unknown(f"the website does not serve before any fault is injected: {details}")
-    url, headers = (base or system.website.base) + page.path, {"Host": site.host, **BROWSER_HEADERS}
-    return HttpProbe(name, rate, [url], headers, expect_status=[site.status], expect_words=expected_text(page, site))
+    url, headers = (base or system.website.base) + page.path, {"Host": site.host, **page_headers(site)}
+    tls = system.trust.tls_for_page(base or system.website.base)
+    if tls:
+        _require_trusted(system, {"kind": "http", "url": url, "method": "GET", "headers": headers, "tls": tls})
+    words = expected_text(page, site)
+    return HttpProbe(name, rate, [url], headers, expect_status=[site.status], expect_words=words, tls=tls)
+
+
+def _require_trusted(system: SiteInstallation, query: dict[str, Any]) -> None:
+    """Raise Unknown if every request would fail because of the website's certificate."""
+    answer = http_answer(system.observer.ask(query, RESPONSE_TIMEOUT_S))
+    if answer.failure == NetworkFailure.UNTRUSTED:
+        headline = f"The certificate of {system.profile.site.url} is not trusted on this machine: {answer.error}."
+        remedy = "For a private CA, set SSL_CERT_FILE to its PEM file. A profile can also say `verify: false`."
+        raise Unknown(Explanation(headline, remedies=[remedy]))
 
 
 def filler_probe(system: SiteInstallation) -> Spec | None:
@@ -127,8 +147,12 @@ def _start_slow_page_requests(system: SiteInstallation, rate: float) -> PageTraf
 
 
 def _start_usual_traffic(system: SiteInstallation, rate: float, timeout_s: float = 0.0) -> Traffic:
-    """Start repeating the profile's journey, or requesting its page if it has no journey."""
+    """Start repeating the website's client or journey, or requesting its page if it has neither."""
     site = system.profile.site
+    if site.client:
+        if not system.profile.clients[site.client].read_only:
+            require_free_space_in_stores(system)
+        return client_traffic.start(system, site.client, rate, timeout_s)
     if not (usual := site.default_journey):
         return _start_page_requests(system, rate, timeout_s=timeout_s)
     require_observer_not_blocked(system, [open_page(system.website, site)])

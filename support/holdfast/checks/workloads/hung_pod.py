@@ -65,9 +65,11 @@ def freeze_one_pod(world: World, workload: str) -> HungPod:
 def ready_endpoint_ips(system: Installation, workload: str = "") -> set[str]:
     """Return the ready endpoint addresses of a workload's Service, by default the application's.
 
-    Raise Unknown if there is no such Service.
+    Raise Unknown if there is no such Service. Without Kubernetes, they are the instances that pass their health check.
     """
     name = workload or system.application
+    if system.platform.why_not_kubernetes:
+        return {pod.ip for pod in system.parts.ready_pods(name)}
     services = list(system.profile.entry(name).services) or system.service_reader.services_of(name)
     if not services:
         raise Unknown(f"no Service leads to {the(name)}, so it has no endpoints to check")

@@ -48,7 +48,7 @@ class WorkloadStates(list[WorkloadState]):
 def read(system: Installation) -> WorkloadsReadiness:
     """Read the state of every workload, and the time since the last rollout."""
     states = system.parts.states()
-    return WorkloadsReadiness(states, seconds_since_deploy(states, system.cluster.now()))
+    return WorkloadsReadiness(states, seconds_since_deploy(states, system.platform.now()))
 
 
 def state_poller(system: Installation) -> Callable[[Deadline], Sequence[WorkloadState]]:

@@ -34,7 +34,7 @@ class Deletion:
 
     part: str
     pod: Pod
-    uids_before: frozenset[str]  # UIDs of the workload's pods before the deletion
+    uids_before: frozenset[str]  # the `life` of each of the workload's pods before the deletion
     at: float  # on holdfast's clock
     latest_work: str  # identifies the last job done when the pod was gone, so that newer work can be recognised
     graceful: bool = False  # whether it was given its grace period
@@ -78,7 +78,7 @@ def take_down_pod(world: World, workload_name: str, loss: PodLoss) -> Deletion:
     target = candidates[0]
     injection = inject(world, workload.lost(target, loss), [target], alongside=earlier is not None)
     injector(world).end(injection)
-    uids_before = frozenset(pod.uid for pod in pods)
+    uids_before = frozenset(pod.life for pod in pods)
     latest_work = world.installation.latest_work()
     return Deletion(workload_name, target, uids_before, lost_at, latest_work, graceful=loss == PodLoss.SHUTDOWN)
 
@@ -135,7 +135,7 @@ def assert_replaced(world: World, workload_name: str, limit: float) -> None:
 
     def poll(_: Deadline) -> Replacement:
         new = [
-            pod for pod in system.parts.pods(workload_name) if pod.uid not in deletion.uids_before and not pod.leaving
+            pod for pod in system.parts.pods(workload_name) if pod.life not in deletion.uids_before and not pod.leaving
         ]
         problems = [f"replacement pod {pod.problem}" for pod in new if pod.problem]
         working = [pod for pod in new if pod.ready and not system.why_idle(workload_name, pod, deletion.latest_work)]
@@ -158,7 +158,7 @@ def assert_all_replicas(world: World, workload_name: str) -> None:
 
     def complaints(state: WorkloadState) -> list[Complaint]:
         problems = list(state.complaints())
-        if any(pod.uid == deletion.pod.uid for pod in state.pods):
+        if any(pod.life == deletion.pod.life for pod in state.pods):
             problems.append(f"the deleted {deletion.pod.name} still exists")
         return problems
 

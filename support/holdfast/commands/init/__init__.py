@@ -53,7 +53,7 @@ def init(
         files[PROFILE_FILE] = discover_profile()  # first: if it fails, nothing is written
         profile.unlink(missing_ok=True)  # our own template, unchanged
     elif discover_profile:
-        yield f"{PROFILE_FILE} exists, so the namespace was not read. To generate a profile, run `holdfast discover`."
+        yield f"{PROFILE_FILE} exists, so no profile was generated. For a new one, move that file away."
     messages = [*draft.messages, *draft.standalone_messages] if draft else []
     if draft and may_write_profile and not discover_profile:
         files[PROFILE_FILE] = draft.profile
@@ -104,7 +104,8 @@ def init(
     yield from messages
     if may_write_profile:
         yield from _missing_clients(files[PROFILE_FILE])
-    if wanted_platform() in ("", EXISTING):  # discovery has set it to the provider of the cluster that it read
+    is_compose = "\ncompose:" in files[PROFILE_FILE]
+    if not is_compose and wanted_platform() in ("", EXISTING):  # discovery has set it to the cluster's provider
         yield "On your own cluster, the observer pulls its image from Docker Hub, unless you set `observer.image`."
     yield "Next: `holdfast profile check`, then `holdfast test --tags @smoke`."
     if _JOURNEY_FEATURE in files:

@@ -34,11 +34,12 @@ from holdfast.profiles import Profile
 from holdfast.profiles.live import complete_from_cluster
 from holdfast.profiles.stores import Server
 from holdfast.profiles.subject import narrow_profile
+from holdfast.profiles.values import KUBERNETES
 from holdfast.report.scenario_ids import bare_name_of
 from holdfast.runner import on_request, rbac
 from holdfast.runner.cluster_setup import create_guards
 from holdfast.runner.feature_targets import FeatureTarget, targets_of_file
-from holdfast.runner.lifecycle import require_testable_namespace
+from holdfast.runner.kubernetes_platform import require_testable_namespace
 from holdfast.runner.needs import NeedsChecker, effective_needs, why_subject_is_protected
 from holdfast.runner.tags import Tag, needs, promise_ids, why_disabled
 from holdfast.scenario.platform.services import ServiceReader
@@ -62,6 +63,7 @@ _DRAIN_AND_ZONE_TAGS = {"needs.drain", "needs.zones"}  # these hit whatever the 
 T = TypeVar("T")
 ReferenceCheck = Callable[[], Sequence[str]]  # returns one message for each problem
 PlannedScenario = tuple[str, set[str]]  # the feature's title and the scenario's tags
+ScenarioPlan = tuple[list[PlannedScenario], dict[str, list[Skip]], list[tuple[FeatureTarget, Any]]]
 
 
 @dataclass(frozen=True, slots=True)
@@ -113,7 +115,8 @@ class ProfileCheckResult:
             yield f"These match the profile: {', '.join(self.matching_entries)}."
         if self.profile:
             for name, store in self.profile.external_stores.items():
-                yield f"Outside the cluster: {name}, at {store.external}."
+                place = "Outside the cluster" if self.profile.platform == KUBERNETES else "By its address"
+                yield f"{place}: {name}, at {store.external}."
             for namespace in self.profile.namespaces[1:]:
                 yield f"In the namespace {namespace}: {', '.join(self.profile.entries_in(namespace))}."
             for reason in filter(None, map(self.profile.why_no_test_data_in, self.profile.stores)):
@@ -178,7 +181,7 @@ def _compare_with_cluster(live: Cluster, platform: ClusterProvider, name: str, p
     states = {entry: _result_or_error(partial(workload_reader.state, entry)) for entry in profile.entries}
     asleep = is_scaled_to_zero(cluster, namespace)
 
-    problems = {entry: _workload_problems(state, asleep=asleep) for entry, state in states.items()}
+    problems = {entry: workload_problems(state, asleep=asleep) for entry, state in states.items()}
     for description, run_check in _reference_checks(cluster, profile, workload_reader, asleep=asleep):
         problems[description] = _result_or_error(run_check)
     unreachable: list[str] = []
@@ -281,7 +284,7 @@ def _difference_messages(description: str, problems: Sequence[Complaint] | ApiEr
     return [str(problem) for problem in problems]
 
 
-def _workload_problems(state: WorkloadState | ApiError, *, asleep: bool) -> Sequence[Complaint] | ApiError:
+def workload_problems(state: WorkloadState | ApiError, *, asleep: bool) -> Sequence[Complaint] | ApiError:
     """Return what is wrong with a workload. If holdfast has scaled it to zero (`asleep`), it only has to exist."""
     if isinstance(state, ApiError):
         return state
@@ -304,9 +307,9 @@ def _reference_checks(
             return problems
 
         yield "the Services", check_addresses
-    secrets = {(namespace, secret) for secret in _secret_references(profile.own)}
+    secrets = {(namespace, secret) for secret in secret_references(profile.own)}
     for name, store in profile.stores.items():
-        secrets.update((profile.namespace_of(name), secret) for secret in _secret_references(store.model_dump()))
+        secrets.update((profile.namespace_of(name), secret) for secret in secret_references(store.model_dump()))
     for secret_namespace, secret in sorted(secrets):
         where = "" if secret_namespace == namespace else f" in {secret_namespace}"
         yield f"the Secret of {secret}{where}", partial(_check_secret_key, cluster, secret_namespace, secret, where)
@@ -337,11 +340,11 @@ def _reference_checks(
             yield f"the Service of {name}", partial(_check_object_exists, cluster, "services", site.service, namespace)
 
 
-def _secret_references(section: Mapping[str, Any]) -> Iterator[str]:
+def secret_references(section: Mapping[str, Any]) -> Iterator[str]:
     """Yield every `<secret>/<key>` reference in a section of the profile, at any depth."""
     for key, value in section.items():
         if isinstance(value, Mapping):
-            yield from _secret_references(value)
+            yield from secret_references(value)
         elif key in _SECRET_KEYS and isinstance(value, str) and "/" in value:
             yield value
 
@@ -381,14 +384,8 @@ def _check_unlisted_statefulsets(
     return [f"the selector of {name} matches pods of several StatefulSets: write `statefulset: [{', '.join(owners)}]`"]
 
 
-def _plan_scenarios(
-    cluster: Cluster, platform: ClusterProvider, name: str, profile: Profile
-) -> tuple[list[PlannedScenario], dict[str, list[Skip]], list[tuple[FeatureTarget, Any]]]:
-    """Return the scenarios that would run, the skipped ones by reason, and those that would inject faults."""
-    today = datetime.now(UTC).date()
-    runnable: list[PlannedScenario] = []
-    skipped: dict[str, list[Skip]] = {}
-    disruptive: list[tuple[FeatureTarget, Any]] = []
+def _plan_scenarios(cluster: Cluster, platform: ClusterProvider, name: str, profile: Profile) -> ScenarioPlan:
+    """Plan the scenarios of a profile on this cluster."""
     profile_needs = NeedsChecker(cluster, platform, profile)
 
     @cache
@@ -398,11 +395,24 @@ def _plan_scenarios(
 
     @cache
     def unmet_need(entry: str, tag: Tag) -> str:
-        """Return why a profile entry does not meet a `@needs` tag, or "" if it does."""
         if tag.name == _NEEDS_POLICIES and not profile.lacks.network_policies:
             return str(_result_or_error(partial(rbac.why_not_permitted, cluster, profile, "fences")))
         return str(_result_or_error(partial(needs_of_entry(entry).why_unmet, [tag])))
 
+    return plan_scenarios(name, profile, lambda entry, tags, _: why_skipped(tags, partial(unmet_need, entry), profile))
+
+
+def plan_scenarios(
+    name: str, profile: Profile, why_unmet: Callable[[str, Sequence[Tag], set[str]], str]
+) -> ScenarioPlan:
+    """Return the scenarios that would run, the skipped ones by reason, and those that would inject faults.
+
+    `why_unmet` takes a profile entry, the `@needs` tags to check and all tags of a scenario, and returns a skip reason.
+    """
+    today = datetime.now(UTC).date()
+    runnable: list[PlannedScenario] = []
+    skipped: dict[str, list[Skip]] = {}
+    disruptive: list[tuple[FeatureTarget, Any]] = []
     for file, feature in features_that_may_run():
         feature_targets = [
             target for target in targets_of_file(str(file), {name: profile}, feature.tags) if not target.skip_reason
@@ -428,7 +438,7 @@ def _plan_scenarios(
                     for tag in effective_needs(required_tags)
                     if tag.name not in _TAGS_CHECKED_BY_EXEC or target in feature_targets[:_MAX_NAMED_TARGETS]
                 ]
-                skip_reason = reason or why_skipped(tags_to_check, partial(unmet_need, target.entry), profile)
+                skip_reason = reason or why_unmet(target.entry, tags_to_check, tags)
                 if skip_reason := skip_reason or why_subject_is_protected(profile, target.entry, tags):
                     skipped.setdefault(skip_reason, []).append(Skip(ids or [title], bare_name_of(scenario)))
                 else:

@@ -29,8 +29,10 @@ from holdfast.journeys.site_settings import list_upload_paths, read_upload_as_ba
 from holdfast.kube import ApiError, Cluster
 from holdfast.observer import agents
 from holdfast.observer.clients.sql import SqlError
+from holdfast.observer.in_cluster import ClusterObserver
 from holdfast.observer.install import NAMESPACE, NotInstalled
 from holdfast.observer.observer import Observer, ObserverError, RespError
+from holdfast.platforms.base import Platform
 from holdfast.profiles import Profile, sentences
 from holdfast.profiles.actions import placeholders
 from holdfast.profiles.live import complete_from_cluster
@@ -38,6 +40,7 @@ from holdfast.profiles.model import Account
 from holdfast.profiles.website import Web
 from holdfast.runner.cluster_setup import resolve_pod_source
 from holdfast.runner.installations import installation_for
+from holdfast.runner.kubernetes_platform import KubernetesPlatform
 from holdfast.scenario.guards.safety import MEMBER_QUERY_TIMEOUT_S
 from holdfast.scenario.guards.stop_conditions import StopConditions
 from holdfast.scenario.suite import FaultSession, Lazy, Suite
@@ -82,7 +85,7 @@ def try_install_observer(cluster: Cluster, platform: ClusterProvider, profile: P
     This waits only while a node is actually starting the observer's pod.
     """
     try:
-        observer = Observer(cluster, "check", [complete_from_cluster(profile, cluster)])
+        observer = ClusterObserver(cluster, "check", [complete_from_cluster(profile, cluster)])
         source = resolve_pod_source([profile], platform, cluster)
         observer.ensure(source, Limits().scaled(settings_from().patience).observer_ready, hasty=True)
         observer.ask_dns("localhost")
@@ -98,11 +101,22 @@ def add_connection_results(
 
     If there is no observer, `observer` is the reason.
     """
-    return _with_stop_conditions(_with_stores_and_websites(checked, cluster, platform, observer), cluster, observer)
+    return with_connection_results(checked, KubernetesPlatform(cluster, platform), observer)
+
+
+def with_connection_results(
+    checked: ProfileCheckResult, platform: Platform, observer: Observer | str
+) -> ProfileCheckResult:
+    """Run the connection tests on any platform, and return `checked` with the results."""
+    return _with_stop_conditions(_with_stores_and_websites(checked, platform, observer), platform, observer)
+
+
+def _origin(platform: Platform) -> str:
+    return platform.noun if platform.why_not_kubernetes else f"the namespace {NAMESPACE}"
 
 
 def _with_stop_conditions(
-    checked: ProfileCheckResult, cluster: Cluster, observer: Observer | str
+    checked: ProfileCheckResult, platform: Platform, observer: Observer | str
 ) -> ProfileCheckResult:
     """Evaluate each `stop_when` condition once, and return `checked` with the results."""
     if checked.profile is None or not checked.profile.stop_when:
@@ -114,20 +128,20 @@ def _with_stop_conditions(
         )
     problems: list[str] = []
     lines: list[str] = []
-    for reading in StopConditions(checked.profile, cluster, lambda: observer).check_all_once():
+    for reading in StopConditions(checked.profile, platform, lambda: observer).check_all_once():
         if reading.stops_run:
             problems.append(redact(f"stop_when: {reading}, so a run would inject no faults\n    {reading.detail}"))
         else:
             lines.append(f"  {reading}")
     if lines:
-        lines.insert(0, f"Stop conditions that are not triggered, as read from the namespace {NAMESPACE}:")
+        lines.insert(0, f"Stop conditions that are not triggered, as read from {_origin(platform)}:")
     return replace(
         checked, differences=[*checked.differences, *problems], connection_lines=[*checked.connection_lines, *lines]
     )
 
 
 def _with_stores_and_websites(
-    checked: ProfileCheckResult, cluster: Cluster, platform: ClusterProvider, observer: Observer | str
+    checked: ProfileCheckResult, platform: Platform, observer: Observer | str
 ) -> ProfileCheckResult:
     """Test the connections to all stores and websites concurrently, and return `checked` with the results."""
     profile = checked.profile
@@ -143,7 +157,14 @@ def _with_stores_and_websites(
     if reason:
         return replace(checked, connection_lines=[f"Passwords, ports and pages were not tested: {reason}."])
     assert isinstance(observer, Observer)
-    suite = Suite(settings_from(), profile, cluster, platform, Limits(), Lazy(lambda: observer), Lazy(reject_faults))
+    suite = Suite(
+        settings_from(),
+        profile,
+        platform,
+        Limits(),
+        Lazy(lambda: observer),
+        Lazy(reject_faults),
+    )
     facts = _StoreFacts(checked.namespace_objects, dict(checked.findings))
     reachable = [name for name in entry_names if name not in checked.unreachable]
     with ThreadPoolExecutor(_MAX_THREADS) as pool:
@@ -160,7 +181,7 @@ def _with_stores_and_websites(
         lines.append(f"  {len(results) - len(finished)} more were not tested, because the check ran out of time")
     lines += [f"  {name}: not tested until you correct its `writes_to`" for name in checked.unreachable]
     if lines:
-        lines.insert(0, f"Connection tests, from the namespace {NAMESPACE}:")
+        lines.insert(0, f"Connection tests, from {_origin(platform)}:")
     passed = {name for name, (texts, _) in finished.items() if not texts}
     warnings = [] if passed == set(entry_names) else checked.warnings
     differences = [*checked.differences, *problems]

@@ -30,10 +30,10 @@ from holdfast.report.environment import LEFTOVER_DATA_PROPERTY, read_environment
 from holdfast.report.run_record import RunRecord
 from holdfast.report.summary import post_to_webhook
 from holdfast.report.verdict import RunVerdict
-from holdfast.runner import conclusion, formatter_setup, rerun, workspace
+from holdfast.runner import conclusion, formatter_setup, platform_choice, rerun, workspace
 from holdfast.runner.order import DEFAULT_JOBS, SEED_VARIABLE
 from holdfast.runner.reading import allure_plan, selection
-from holdfast.runner.run_hooks import RunRequest, hooks_for
+from holdfast.runner.run_hooks import RunRequest
 
 _PARALLEL = "holdfast.runner.parallel:ParallelRunner"
 _KILLED = "The run was killed before its end.\n--failed reruns only the failures up to then. Run again without it."
@@ -148,19 +148,21 @@ def _prepare_and_run(
     if requested_dir and not failed and folders.has_results(requested_dir):
         message = f"{folders.RUN_DIR_VARIABLE} names {requested_dir}, which holds the results of another run."
         raise Refusal(message, "Name a new folder, or continue that run with --failed.", ExitCode.USAGE)
-    target = choice.choose_and_export(progress.say)
+    target = platform_choice.choose_and_export(progress.say)
+    cluster = target.cluster
+    if in_cluster and cluster is None:
+        raise Refusal("--in-cluster needs a profile with `cluster`.", "Leave it out.", ExitCode.USAGE)
     require_client_libraries(target.profiles.values())  # before a cluster is made for them, or a Job
-    hooks = hooks_for(target.platform)
     with (
         nullcontext() if in_cluster else behave_process.prefork(),
         HEARTBEAT.during("preparing the run"),
-        hooks.prepared(target, RunRequest(settings.run, arguments, nodes, failed_folders, render), progress),
+        target.prepared(RunRequest(settings.run, arguments, nodes, failed_folders, render), progress),
     ):
         run_dir = last_dir or requested_dir or folders.new_run_dir(settings.run)
         environment = {folders.RUN_DIR_VARIABLE: str(run_dir), "HOLDFAST_RUN": settings.run}
         if seed is not None:
             environment[SEED_VARIABLE] = str(seed)
-        profiles = choice.choose_profiles(target)
+        profiles = target.tested_profiles()
         wants_workers = (
             jobs or seed is not None or any("jobs" in profile.model_fields_set for profile in profiles.values())
         )
@@ -178,12 +180,12 @@ def _prepare_and_run(
         if render:
             report.preload_renderer()
         with (
-            record_resource_usage(run_dir, target.connect, profiles),
+            record_resource_usage(run_dir, cluster.connect, profiles) if cluster else nullcontext(),
             announcements.forwarding_messages(run_dir / "results", announce),
         ):
             code = (
-                _behave_in_cluster(behave_arguments, environment, target, progress)
-                if in_cluster
+                _behave_in_cluster(behave_arguments, environment, cluster, progress)
+                if in_cluster and cluster
                 else (run_behave or behave)(behave_arguments, environment)
             )
     return code, run_dir

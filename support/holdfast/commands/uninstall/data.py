@@ -15,11 +15,13 @@ from holdfast.commands.uninstall.removal import Uninstaller
 from holdfast.commands.uninstall.workloads import detect_unversioned_run
 from holdfast.facts.redaction import redact
 from holdfast.observer import presence
+from holdfast.observer.in_cluster import ClusterObserver
 from holdfast.observer.install import INSTANCE, ROLE
 from holdfast.observer.instances import DAEMONSETS, installed_versions, users_of
 from holdfast.observer.observer import Observer, ObserverError
 from holdfast.profiles import Profile
 from holdfast.profiles.live import complete_from_cluster
+from holdfast.runner.kubernetes_platform import KubernetesPlatform
 from holdfast.scenario.platform.store_abilities import RemovesTestData
 from holdfast.scenario.suite import Lazy, Suite
 from holdfast.scenario.world import World
@@ -60,8 +62,7 @@ def remove_data(
     suite = Suite(
         settings_from(),
         full_profile,
-        uninstaller.cluster,
-        platform,
+        KubernetesPlatform(uninstaller.cluster, platform),
         Limits(),
         Lazy(lambda: observer),
         Lazy(reject_faults),
@@ -104,7 +105,7 @@ def _find_observer(uninstaller: Uninstaller, profile: Profile) -> Observer | Non
         f"{ROLE}=observer,!{INSTANCE}",
     ]:
         with contextlib.suppress(ObserverError):  # another account of the team has made it, with a token for itself
-            if (observer := Observer(uninstaller.cluster, "uninstall", [profile])).adopt(
+            if (observer := ClusterObserver(uninstaller.cluster, "uninstall", [profile])).adopt(
                 selector
             ) and observer.agents():
                 return observer

@@ -13,9 +13,10 @@ from holdfast.kube import Cluster
 from holdfast.kube.kinds import kind_of
 from holdfast.migrations.cluster_objects import ORIGIN, UNVERSIONED_AGENTS, UNVERSIONED_JANITOR, UNVERSIONED_OBSERVER
 from holdfast.observer import agents, presence
+from holdfast.observer.in_cluster import ClusterObserver
 from holdfast.observer.install import INSTANCE, NAMESPACE, ROLE
 from holdfast.observer.instances import DAEMONSETS, SharedWorkload, installed_versions, users_of
-from holdfast.observer.observer import Observer, ObserverError
+from holdfast.observer.observer import ObserverError
 
 _REQUEST_TIMEOUT_S = 3.0
 
@@ -90,7 +91,7 @@ def detect_unversioned_run(cluster: Cluster) -> str:
 
     Without faults, such a run can be detected only by the probes in its observer.
     """
-    observer = Observer(cluster)
+    observer = ClusterObserver(cluster)
     for agent in observer.agents() if observer.adopt(f"{ROLE}=observer,!{INSTANCE}") else ():
         try:
             if agent.call("GET", "clock", None, _REQUEST_TIMEOUT_S).get("running"):

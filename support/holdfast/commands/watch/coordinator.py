@@ -22,9 +22,9 @@ from holdfast.base.errors import ExitCode, Refusal, Unknown
 from holdfast.base.limits import scale_timeout
 from holdfast.base.terminal import format_elapsed, write
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
+from holdfast.facts.command_secrets import secrets_in_arguments
 from holdfast.profiles.watch import WatchLimits
 from holdfast.watch.command import TeamCommand
-from holdfast.watch.masking import secrets_in_arguments
 
 ADDRESS_VARIABLE = "HOLDFAST_WATCH"
 _POLL_INTERVAL_S = 0.25

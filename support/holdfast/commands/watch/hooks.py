@@ -7,9 +7,10 @@ from pathlib import Path
 from typing import Any
 
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.clusters import choice
+from holdfast.commands.watch import url
 from holdfast.commands.watch.coordinator import ADDRESS_VARIABLE
 from holdfast.commands.watch.plan import plan_traffic
+from holdfast.runner.platform_choice import choose_platform
 
 
 def before_features(features: Any, config: Any) -> Any:
@@ -17,7 +18,8 @@ def before_features(features: Any, config: Any) -> Any:
     del config
     if ADDRESS_VARIABLE not in os.environ:
         raise Refusal("These features belong to a watch that has ended.", "Run `holdfast watch`.", ExitCode.USAGE)
-    planned = plan_traffic(choice.choose_profiles(choice.choose_cluster()))
+    url.mask_secrets()
+    planned = plan_traffic(choose_platform().tested_profiles())
     for feature in features:
         feature.subject = planned[Path(feature.filename).name].target
         feature.name = f"{feature.name} ({feature.subject})"

@@ -30,6 +30,7 @@ class TrafficKind:
 
 PAGES = TrafficKind("pages", "Pages are served during the change", "holdfast keeps requesting the page")
 JOURNEY = TrafficKind("journey", "The journey works during the change", "holdfast keeps repeating the journey")
+CLIENT = TrafficKind("client", "The client works during the change", "holdfast keeps running the client")
 WRITES = TrafficKind("writes", "Writes are accepted during the change", "holdfast keeps writing to the store")
 
 
@@ -55,9 +56,8 @@ def plan_traffic(profiles: Mapping[str, Profile]) -> dict[str, WatchedTraffic]:
             stem = re.sub(r"\W+", "-", f"{target} {kind.name}").lower()
             while f"{stem}.feature" in planned:
                 stem += "-2"
-            planned[f"{stem}.feature"] = WatchedTraffic(
-                target, kind, writes, profile.kind_of(entry) if kind is WRITES else "web"
-            )
+            section = {WRITES: profile.kind_of(entry), CLIENT: "client"}.get(kind, "web")
+            planned[f"{stem}.feature"] = WatchedTraffic(target, kind, writes, section)
     return planned
 
 
@@ -66,16 +66,11 @@ def _traffic_of(profile: Profile) -> Iterator[tuple[str, TrafficKind, bool]]:
         yield name, PAGES, False
         if site.default_journey:
             yield name, JOURNEY, site.has_write
-    for name in _stores_under_test(profile):
+    for name, client in profile.clients.items():
+        yield name, CLIENT, bool(client.confirmed_by)
+    for name in profile.stores_under_test:
         if not _why_no_writes(profile, name):
             yield name, WRITES, True
-
-
-def _stores_under_test(profile: Profile) -> Iterator[str]:
-    """Yield the stores that the profile is about. One that only stands behind a website is measured through that."""
-    for name, store in profile.stores.items():
-        if not profile.web or {profile.kind_of(name), store.noun} & set(profile.promises):
-            yield name
 
 
 def _why_no_writes(profile: Profile, name: str) -> str:
@@ -88,7 +83,7 @@ def _why_no_writes(profile: Profile, name: str) -> str:
 
 def describe_omissions(profile: Profile) -> Iterator[str]:
     """Yield a sentence for each store in the profile that a watch does not measure."""
-    for name in _stores_under_test(profile):
+    for name in profile.stores_under_test:
         if reason := _why_no_writes(profile, name):
             yield f'The store "{name}" is not measured: {reason}.'
 

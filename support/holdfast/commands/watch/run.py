@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import nullcontext
 from dataclasses import dataclass, field
 from pathlib import Path
 from types import FrameType
@@ -13,21 +14,19 @@ from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.paths import workspace_dir
 from holdfast.base.progress import ProgressReporter
 from holdfast.base.terminal import HEARTBEAT
-from holdfast.clusters import choice
 from holdfast.commands.test import run
-from holdfast.commands.watch import plan
+from holdfast.commands.watch import plan, url
 from holdfast.commands.watch.coordinator import ADDRESS_VARIABLE, Coordinator
 from holdfast.facts import folders
 from holdfast.facts.commands import CommandRecord, record_file
-from holdfast.facts.stored_secrets import read_secrets
-from holdfast.kube import Cluster
-from holdfast.observer import presence
+from holdfast.platforms.base import Platform
 from holdfast.profiles import Profile, load_profile, profile_names
 from holdfast.profiles.watch import WatchLimits, parse_duration
 from holdfast.report import run_record
 from holdfast.report.model import read_run
 from holdfast.report.watch_figures import read_change_summary, watch_figures
 from holdfast.runner.conclusion import read_run_verdict
+from holdfast.runner.platform_choice import choose_platform
 from holdfast.stores.common.external.command import program_name
 from holdfast.watch.command import CommandSpec, TeamCommand
 
@@ -40,6 +39,7 @@ class WatchRequest:
     """The command line of a watch, and the caller's environment."""
 
     arguments: Sequence[str] = field(default=(), repr=False)
+    url: str = field(default="", repr=False)
     command_name: str = ""
     period: str = ""
     limits: Mapping[str, str] = field(default_factory=dict)  # by their keys in the profile
@@ -74,6 +74,10 @@ class Watch:
 
     def run(self) -> int:
         """Measure the change, build the report, and return the exit code."""
+        with url.selected_as_profile(self._request.url) if self._request.url else nullcontext():
+            return self._run()
+
+    def _run(self) -> int:
         if self._request.dry_run:
             self._print_plan(self._plan())
             return ExitCode.OK
@@ -112,11 +116,13 @@ class Watch:
             raise Refusal(problem, "Leave out --in-cluster: the traffic comes from the cluster anyway.", ExitCode.USAGE)
         self._profiles = {name: load_profile(name) for name in profile_names()}
         if not self._profiles:
-            raise Refusal("A watch needs a profile.", "Pass --profile, or run `holdfast init`.", ExitCode.USAGE)
+            raise Refusal(
+                "A watch needs a URL or a profile.", "Pass --url or --profile, or run `holdfast init`.", ExitCode.USAGE
+            )
         for name, profile in self._profiles.items():
             self._limits[name] = profile.watch.model_copy(update=request.limits).with_defaults()
             if not plan.plan_traffic({name: profile}):
-                remedy = " ".join(["Add a website or a store.", *plan.describe_omissions(profile)])
+                remedy = " ".join(["Add a website, a store or a client.", *plan.describe_omissions(profile)])
                 raise Refusal(f"The profile {name} has no traffic to measure.", remedy, ExitCode.USAGE)
         self._spec = _command_spec(request, self._profiles)
         if self._spec and (reason := self._spec.why_not_runnable()):
@@ -124,7 +130,7 @@ class Watch:
         return plan.plan_traffic(self._profiles)
 
     def _print_plan(self, planned: Mapping[str, plan.WatchedTraffic]) -> None:
-        self._say("This is a dry run, so no cluster is contacted. A watch would run these scenarios at the same time:")
+        self._say("This is a dry run, so nothing is contacted. A watch would run these scenarios at the same time:")
         for traffic in planned.values():
             self._say(f"\n# {traffic}\n{plan.feature_text(traffic, self._limits[traffic.target.profile])}".rstrip())
         self._say("")
@@ -137,11 +143,11 @@ class Watch:
         run_dir = Path(environment[folders.RUN_DIR_VARIABLE])
         folders.watch_marker_file(run_dir).touch()
         self._results = run_dir / "results"
-        cluster = choice.choose_cluster().connect()
+        platform = choose_platform().connect()
         if self._spec:
             file = record_file(self._results, "watch")
-            spec = self._spec.aimed_at(choice.choose_cluster())
-            self._command = TeamCommand(spec, file, self._secret_reader(cluster))
+            spec = self._spec.aimed_at(platform)
+            self._command = TeamCommand(spec, file, self._secret_reader(platform))
             self._command.record.save(file)
         seconds = parse_duration(self._request.period or "0s")
         scenario_count = len(plan.plan_traffic(self._profiles))
@@ -150,17 +156,15 @@ class Watch:
             # A console that redraws itself would erase the command's output and prompts.
             behave = run.start_behave(arguments, {**environment, ADDRESS_VARIABLE: address, "TERM": "dumb"})
             # This process outlasts the scenarios if the command does, so it has a heartbeat of its own.
-            presence.begin(cluster, environment["HOLDFAST_RUN"], (), is_watch=True)
-            try:
+            with platform.announcing_watch(environment["HOLDFAST_RUN"]):
                 code = await_scenarios(behave, coordinator, self._say)
-            finally:
-                presence.end()
         return exit_code(code, self.record, interrupted=coordinator.was_interrupted)
 
-    def _secret_reader(self, cluster: Cluster) -> Callable[[], Iterator[str]]:
+    def _secret_reader(self, platform: Platform) -> Callable[[], Iterator[str]]:
         def read() -> Iterator[str]:
+            yield from url.query_secrets()
             for profile in self._profiles.values():
-                yield from read_secrets(cluster, profile.namespaces).values()
+                yield from platform.stored_secrets(profile)
 
         return read
 

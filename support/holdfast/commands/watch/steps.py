@@ -11,6 +11,7 @@ from holdfast.commands.watch import plan
 from holdfast.commands.watch.coordinator import ADDRESS_VARIABLE, CoordinatedChange
 from holdfast.facts.caveats import attach_caveat
 from holdfast.facts.redaction import mask_secrets
+from holdfast.journeys.client import traffic as client_traffic
 from holdfast.language.grammar import given, then, when
 from holdfast.profiles.watch import parse_duration
 from holdfast.runner.feature_targets import target_of_feature
@@ -44,6 +45,14 @@ def journey_is_repeated(context: Context) -> None:
     """Keep repeating the website's journey, with its writes."""
     _join_watch(context.world)
     start_traffic(context.world, context.world.installation.customers("using the website"))
+
+
+@given(plan.CLIENT.given)
+def client_is_repeated(context: Context) -> None:
+    """Keep running the team's own client."""
+    world = context.world
+    _join_watch(world)
+    start_traffic(world, client_traffic.start(world.installation, world.subject))
 
 
 @given(plan.WRITES.given)

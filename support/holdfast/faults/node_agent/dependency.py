@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from typing import ClassVar
 
@@ -35,6 +35,13 @@ class Destination:
     port: int = 0
     remedy: str = ""  # what else to try if no call is seen
 
+    def describe_fault(self, delay_s: float) -> str:
+        return f"{self.name} answers {delay_s:g} s late" if delay_s else f"{self.name} does not respond"
+
+    def plan(self, delay_s: float) -> Json:
+        """Return the parameters with which the agent's program hits the calls."""
+        return {"endpoints": list(self.endpoints), "host": self.host, "port": self.port, "late": delay_s}
+
 
 @dataclass
 class DependencyDisturbed(AgentFault):
@@ -50,8 +57,7 @@ class DependencyDisturbed(AgentFault):
 
     @property
     def target(self) -> str:
-        effect = f"answers {self.delay_s:g} s late" if self.delay_s else "does not respond"
-        return f"{self.pod_list_text} ({self.destination.name} {effect})"
+        return f"{self.pod_list_text} ({self.destination.describe_fault(self.delay_s)})"
 
     def plan_of(self, cluster: Cluster, pod: Json) -> Json:
         """Return the node agent's parameters for this pod's calls."""
@@ -59,33 +65,35 @@ class DependencyDisturbed(AgentFault):
         container = containers_without_sidecars(pod["spec"])[0]["name"]
         return network_plan(pod, witnesses=()) | {
             "container": status_of(pod, container).get("containerID", "").rpartition("/")[2],
-            "endpoints": list(self.destination.endpoints),
-            "host": self.destination.host,
-            "port": self.destination.port,
-            "late": self.delay_s,
+            **self.destination.plan(self.delay_s),
         }
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
-        """Wait until the fault has hit a call, and return the evidence. One pod is enough: a proxy's make no calls."""
-        proofs: dict[str, str] = {}
-        doubts: dict[str, str] = {}
+        proof = await_call_hit(lambda: self.request_proofs(cluster), self.destination, min(within, self.seconds))
+        return f"by the node agent; {proof}"
 
-        def has_hit_a_call(_: Deadline) -> bool:
-            for response in self.request_proofs(cluster):
-                proofs.update(response["proofs"])
-                doubts.update(response["doubts"])
-            return any(proofs.values())
 
-        try:
-            wait_for_evidence(has_hit_a_call, equal_to(True), min(within, self.seconds), "The fault must hit a call")
-        except FaultFailed as error:
-            if not doubts:  # no agent has responded
-                raise
-            observations = [f"{pod}: {doubt}" for pod, doubt in doubts.items()]
-            explanation = Explanation(
-                f"The fault hit no call from the website to {self.destination.name}, so nothing was tested.",
-                observations=observations[-_MAX_LISTED_PODS:],
-                remedies=[remedy for remedy in (*_REMEDIES, self.destination.remedy) if remedy],
-            )
-            raise FaultFailed(explanation) from error
-        return "by the node agent; " + "; ".join(f"{pod}: {proof}" for pod, proof in proofs.items() if proof)
+def await_call_hit(request_proofs: Callable[[], list[Json]], destination: Destination, within: float) -> str:
+    """Wait until the fault has hit a call, and return the evidence. One pod is enough: a proxy's make no calls."""
+    proofs: dict[str, str] = {}
+    doubts: dict[str, str] = {}
+
+    def has_hit_a_call(_: Deadline) -> bool:
+        for response in request_proofs():
+            proofs.update(response["proofs"])
+            doubts.update(response["doubts"])
+        return any(proofs.values())
+
+    try:
+        wait_for_evidence(has_hit_a_call, equal_to(True), within, "The fault must hit a call")
+    except FaultFailed as error:
+        if not doubts:  # no agent has responded
+            raise
+        observations = [f"{pod}: {doubt}" for pod, doubt in doubts.items()]
+        explanation = Explanation(
+            f"The fault hit no call from the website to {destination.name}, so nothing was tested.",
+            observations=observations[-_MAX_LISTED_PODS:],
+            remedies=[remedy for remedy in (*_REMEDIES, destination.remedy) if remedy],
+        )
+        raise FaultFailed(explanation) from error
+    return "; ".join(f"{pod}: {proof}" for pod, proof in proofs.items() if proof)

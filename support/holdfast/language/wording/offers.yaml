@@ -28,6 +28,7 @@ needs:
     - the pod gets
     - a wrong database address
   commands: [the command]
+  clients: [the client]
   traces: [the trace]
   quota: [resource quota, storage limits]
   configuration: [required setting, current passwords, current settings, no password]

@@ -43,6 +43,7 @@ class Result:
     consumed: Sequence[Consumed] = ()  # a consumer's own outcome is `info` only if this list may be incomplete
     unreadable: bool = False  # the observer could not read the answer, so nothing can be measured: it ends the run
     private: Mapping[str, Any] = field(default_factory=dict, repr=False)  # never in the journal; see private.py
+    client_s: float = 0.0  # how long the client itself may have needed, which is no wait for the service
 
     def __post_init__(self) -> None:
         if len(self.consumed) > _MOST_CONSUMED:
@@ -62,6 +63,7 @@ class Result:
             "start": self.start,
             "sent": self.sent,
             "end": self.end,
+            "client_s": self.client_s,
             "facts": dict(self.facts),
             "key": self.key,
             "consumed": [(kind, note[:_MAX_NOTE_CHARS], *rest) for kind, note, *rest in self.consumed],

@@ -15,7 +15,7 @@ _HEADINGS = ("Fault", "Downtime", "Over the runs", "Confirmed writes")
 _LIMIT_POSITION_PERCENT = 60  # of a bar's full width
 _TREND_STEP_PX = 10  # the width of one run in a trend
 _TREND_HEIGHT_PX = 34  # the height of the largest value
-MEASUREMENT_NOTE = """Downtime is measured with requests from inside the cluster, and lies between two bounds. The solid
+MEASUREMENT_NOTE = """Downtime is measured with requests from the observer, and lies between two bounds. The solid
 part of a bar is certain, the pale part is possible, and the line is the limit."""
 
 

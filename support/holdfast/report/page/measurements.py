@@ -8,7 +8,7 @@ from holdfast.facts.metrics import LatencyStats, RunUsage, WorkloadUsage
 from holdfast.report.model import RunReport, restore_rows
 from holdfast.report.page.markup import escape_text, small, table
 
-_LATENCY_NOTE = """Response times are measured inside the cluster, from each request's scheduled start. holdfast sets
+_LATENCY_NOTE = """Response times are measured by the observer, from each request's scheduled start. holdfast sets
 the request rate, so the responses per second do not show the system's capacity unless some requests fail."""
 _MIB = 2**20  # bytes
 

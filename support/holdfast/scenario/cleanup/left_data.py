@@ -1,4 +1,4 @@
-"""Keeps a record of a scenario's test data in the cluster, from before it is written until it has been removed.
+"""Keeps a record of a scenario's test data, from before it is written until it has been removed.
 
 If the clean-up fails or the run is killed, the record remains, so that holdfast can report what was left behind.
 """
@@ -13,8 +13,7 @@ from holdfast.facts.caveats import attach_caveat
 from holdfast.facts.left_records import attach_left_record
 from holdfast.facts.redaction import redact
 from holdfast.kube import ApiError, NotFound
-from holdfast.observer import leftovers
-from holdfast.observer.leftovers import Leftover, LeftoverCounter, LeftoverRecord, LeftoverTracker
+from holdfast.observer.leftovers import Leftover, LeftoverBook, LeftoverCounter, LeftoverRecord, LeftoverTracker
 from holdfast.scenario.suite import ScenarioScope
 
 
@@ -26,6 +25,10 @@ class ScenarioLeftovers:
     _trackers: dict[Leftover, LeftoverTracker] = field(default_factory=dict)
     ended_runs: Collection[str] = ()  # the runs of this profile that `holdfast uninstall` has found in the cluster
     kept_reasons: dict[str, str] = field(default_factory=dict)  # test data that was deliberately not removed -> why
+
+    @property
+    def _book(self) -> LeftoverBook:
+        return self.world.suite.platform.leftovers(self.world.suite.profile)
 
     @property
     def _store_labels(self) -> list[str]:
@@ -40,7 +43,7 @@ class ScenarioLeftovers:
         return [f'the store "{name}"', f'the store "{store.noun}"']
 
     def track(self, leftover: Leftover, *, counted: bool = True) -> LeftoverCounter:
-        """Record in the cluster that a test data item is about to be written, so that it is known if the run dies.
+        """Record that a test data item is about to be written, so that it is known if the run dies.
 
         Call this before the write, and before registering the item's removal. Return the counter of remaining items.
         """
@@ -50,9 +53,7 @@ class ScenarioLeftovers:
             leftover = replace(leftover, place=store_labels[0])
         if leftover not in self._trackers:
             redacted = leftover.reworded(redact)
-            tracker = LeftoverTracker(
-                suite.cluster, suite.profile.cluster.namespace, suite.run, redacted, counted=counted
-            )
+            tracker = LeftoverTracker(self._book, suite.run, redacted, counted=counted)
             self._trackers[leftover] = tracker
             self.world.clean_ups.add(f"record which {redacted.what} remain", lambda: self._close(tracker, leftover))
         counter = LeftoverCounter(lambda: (1, 1))
@@ -64,19 +65,23 @@ class ScenarioLeftovers:
         """Record how much test data remains, and list it in this run's results unless it expires by itself."""
         _write_or_warn(tracker.close, leftover)
         if tracker.record and not leftover.expires_s:
-            attach_left_record(self.world.suite.profile.cluster.namespace, tracker.record)
+            attach_left_record(self._book.namespace, tracker.record)
 
     def recorded_runs(self) -> set[str]:
         """Return the names of the holdfast runs that are on record for the profile's namespace. May raise ApiError."""
+        return {*self.ended_runs, *self._book.recorded_runs()}
+
+    def other_live_runs(self) -> set[str]:
+        """Return the ids of the other runs of holdfast that are active, and may write to this system."""
         suite = self.world.suite
-        return {*self.ended_runs, *leftovers.recorded_runs(suite.cluster.unrecorded(), suite.profile.cluster.namespace)}
+        return suite.platform.live_runs(suite.profile, suite.run) - {suite.run}
 
     def record_kept(self, what: str, why: str) -> None:
         """Record test data that was deliberately left in place, for `holdfast uninstall` to list with the reason."""
         self.kept_reasons[what] = why
 
     def record(self) -> None:
-        """Save the current counts of test data to the cluster now, without waiting for the next periodic update."""
+        """Save the current counts of test data now, without waiting for the next periodic update."""
         for leftover, tracker in self._trackers.items():
             _write_or_warn(tracker.write, leftover)
 
@@ -98,8 +103,7 @@ class ScenarioLeftovers:
         """
         suite = self.world.suite
         store_labels = self._store_labels
-        cluster = suite.cluster.unrecorded()
-        cutoff = cluster.now().timestamp() - older_s
+        cutoff = self._book.now().timestamp() - older_s
 
         def was_removed(record: LeftoverRecord) -> bool:
             if record.what != what or not record.prefix.startswith(prefix):
@@ -108,17 +112,15 @@ class ScenarioLeftovers:
                 return False
             return record.at < cutoff or record.run in runs
 
-        with contextlib.suppress(ApiError):  # the record then stays, and its notice says how to delete it
-            leftovers.forget(cluster, suite.profile.cluster.namespace, was_removed, suite.run)
+        with contextlib.suppress(ApiError, OSError):  # the record then stays, and its notice says how to delete it
+            self._book.forget(was_removed, suite.run)
 
 
 def _write_or_warn(write: Callable[[], None], leftover: Leftover) -> None:
-    """Save a record of test data to the cluster. If the API call fails, add a note to the report."""
+    """Save a record of test data. If that fails, add a note to the report."""
     try:
         write()
     except NotFound:  # holdfast's namespace does not exist yet; the record is written once it does
         pass
-    except ApiError as error:
-        attach_caveat(
-            f"holdfast could not record in the cluster that it has test data with the prefix {leftover.prefix}: {error}"
-        )
+    except (ApiError, OSError) as error:
+        attach_caveat(f"holdfast could not record that it has test data with the prefix {leftover.prefix}: {error}")

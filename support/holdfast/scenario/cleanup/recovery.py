@@ -84,6 +84,8 @@ class Restarts:
 
     def _describe_liveness_failure(self, system: Installation, pod: Pod) -> str:
         """Describe the failed liveness probe that restarted the pod after the fault. Empty if there was none."""
+        if system.platform.why_not_kubernetes:
+            return ""
         events = failed_probes(system.cluster, pod.namespace or system.namespace, pod.uid, "liveness")
         messages = [str(event["message"]) for event in events if last_timestamp(event) >= self.since]
         hit_workloads = dict.fromkeys(workload for workload, name, _ in self.before.values() if name in self.hit_pods)
@@ -104,7 +106,7 @@ def count_restarts(system: Installation) -> Restarts:
     for workload in system.profile.entries:
         for pod in system.parts.pods(workload):
             counts[pod.uid] = (workload, pod.name_from(system.namespace), pod.restarts)
-    return Restarts(counts, since=system.cluster.now().strftime("%Y-%m-%dT%H:%M:%S"))
+    return Restarts(counts, since=system.platform.now().strftime("%Y-%m-%dT%H:%M:%S"))
 
 
 def has_no_unexpected_restarts() -> ComplaintMatcher[Sequence[str]]:

@@ -69,7 +69,7 @@ class RecoveryTracker:
 
     def _count_changes(self) -> int:
         """Count the changes that this run has made to the cluster outside holdfast's own namespace."""
-        return sum(not mutation.endswith(f" in {NAMESPACE}") for mutation in self.world.suite.cluster.mutations)
+        return sum(not mutation.endswith(f" in {NAMESPACE}") for mutation in self.world.suite.platform.changes)
 
     # A system that does not come back.
 

@@ -11,11 +11,12 @@ from collections.abc import Collection, Sequence
 
 from holdfast.base.errors import Skipped
 from holdfast.faults.effects import Effects
+from holdfast.platforms.instances import InstanceReader
 from holdfast.profiles.stores import StoreSection
 from holdfast.profiles.workload import WorkloadSection
 from holdfast.scenario.platform.store_abilities import GuardsOutage, NeedsBootstrap
 from holdfast.scenario.platform.store_workload import StoreWorkload
-from holdfast.scenario.platform.workloads import Pod, WorkloadReader
+from holdfast.scenario.platform.workloads import Pod
 
 _OPT_IN = "if an operator or a script recovers it, set `recovered_by` in the store's entry of the profile"
 
@@ -61,7 +62,7 @@ def require_recovery(store: StoreWorkload, effects: Effects, pods: Sequence[Pod]
 
 
 def require_manager_recovery(
-    reader: WorkloadReader, name: str, entry: StoreSection, effects: Effects, pod_names: Collection[str]
+    reader: InstanceReader, name: str, entry: StoreSection, effects: Effects, pod_names: Collection[str]
 ) -> None:
     """Raise Skipped if a fault replaces all of a store's servers or all pods of its failover manager, but not both.
 
@@ -110,7 +111,7 @@ def _owner_kind(store: StoreWorkload) -> str:
 
     Return an empty string if there is none, or if the profile names that operator as the store's failover manager.
     """
-    if store.entry.operated:
+    if store.entry.operated or store.system.platform.why_not_kubernetes:
         return ""
     if store.entry.owner:
         return store.entry.kind

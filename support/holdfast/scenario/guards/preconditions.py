@@ -79,6 +79,8 @@ def await_terminating_pods(world: World) -> None:
     A pod that outlives its grace period is not waited for. The later checks then reject the fault.
     """
     system = world.installation
+    if system.platform.why_not_kubernetes:
+        return
 
     def terminating_pods(_: Deadline) -> list[str]:
         overdue_before = system.cluster.now() - timedelta(seconds=_KILL_DELAY_S)

@@ -11,24 +11,24 @@ from holdfast.base.errors import Broken, ExitCode, Refusal, Skipped, Unknown, un
 from holdfast.base.explanation import Advice, Explanation
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
 from holdfast.faults.base import Fault, blast_radius_of
-from holdfast.faults.crashes.sigkill import PodsCrashed
 from holdfast.faults.means import effects_of
-from holdfast.faults.node_agent.effects import PodsCutOff
 from holdfast.findings.finding import Finding, Stops
 from holdfast.kube import ApiError
 from holdfast.observer import presence
 from holdfast.observer.observer import ObserverError, RespError
+from holdfast.platforms.faults import DropsPackets
+from holdfast.platforms.instances import InstanceReader
 from holdfast.profiles import Profile
 from holdfast.profiles.stores import StoreSection
 from holdfast.scenario.guards.decisions import blocking_categories_for_store
 from holdfast.scenario.guards.outage_recovery import require_manager_recovery, require_recovery
-from holdfast.scenario.guards.pod_data.guard import erased_from_application, restart_erases_store, restarts_container
+from holdfast.scenario.guards.pod_data.guard import data_locator, erased_from_application
 from holdfast.scenario.guards.replacements import require_admitted_replacements
 from holdfast.scenario.judging.blame import suggested_fixes
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.store_abilities import GuardsEviction
 from holdfast.scenario.platform.store_workload import StoreWorkload
-from holdfast.scenario.platform.workloads import Pod, Workload, WorkloadReader
+from holdfast.scenario.platform.workloads import Pod, Workload
 from holdfast.scenario.world import World
 
 MEMBER_QUERY_TIMEOUT_S = 10.0  # seconds to query all members
@@ -63,6 +63,8 @@ def blocking_findings(world: World, store: Workload, stop: Stops) -> list[Findin
     """
     if stop is not Stops.FAULTS and store.system.profile.may_lose_data(store.name):
         return []
+    if stop is Stops.OUTAGE and (findings := data_locator(world).volatile_store_data(store)):
+        return findings
     deadline = Deadline(world.suite.limits.at_rest)
     while findings := store.findings(Deadline(MEMBER_QUERY_TIMEOUT_S), stop):
         if deadline.over or any(finding.is_lasting for finding in findings):
@@ -201,7 +203,7 @@ def _protect_stores(
     """Raise an error if a store's settings make a fault on these pods and nodes unsafe."""
     profile = world.suite.profile
     effects = effects_of(fault)
-    reader = WorkloadReader(world.installation.cluster, profile)
+    reader = world.installation.platform.instances(profile)
 
     def hit_among(pods: Iterable[Pod]) -> list[Pod]:
         return [pod for pod in pods if (pod.namespace, pod.name) in hit or pod.node in nodes]
@@ -220,7 +222,7 @@ def _protect_stores(
         hits_all = 0 < len(hit_members) == len(members)
         if isinstance(store, StoreWorkload):
             require_recovery(store, effects, hit_members)
-        for stop in _relevant_stops(fault, reader, name, entry, store, hits_all=hits_all):
+        for stop in _relevant_stops(world, fault, name, store, hits_all=hits_all):
             if (entry.kubernetes_namespace, entry.name, stop) in _passed_checks(world).stops:
                 continue
             findings = blocking_findings(world, store, stop)
@@ -232,14 +234,14 @@ def _protect_stores(
             store.demand_evictable(hit_members)
 
 
-def _companions_with_data(reader: WorkloadReader, name: str, entry: StoreSection) -> Iterator[Pod]:
+def _companions_with_data(reader: InstanceReader, name: str, entry: StoreSection) -> Iterator[Pod]:
     """Yield the store's ready supporting pods that hold data of their own, such as Kafka's controllers."""
     for companion_name, companion in entry.companions(name).items():
         if getattr(companion, "keeps_data", False):
             yield from reader.ready_pods(companion_name)
 
 
-def _companion_addresses(reader: WorkloadReader, name: str, entry: StoreSection) -> Iterator[str]:
+def _companion_addresses(reader: InstanceReader, name: str, entry: StoreSection) -> Iterator[str]:
     """Yield the IP addresses of a store's supporting pods, such as Sentinels."""
     for companion_name in entry.companions(name):
         for pod in reader.ready_pods(companion_name):
@@ -256,29 +258,24 @@ def _hits_sidecar(fault: Fault, server_container: str) -> bool:
     return effects_of(fault).spares_other_containers and containers.isdisjoint(("", server_container))
 
 
-def _relevant_stops(
-    fault: Fault, reader: WorkloadReader, name: str, entry: StoreSection, store: Workload, *, hits_all: bool
-) -> Iterator[Stops]:
+def _relevant_stops(world: World, fault: Fault, name: str, store: Workload, *, hits_all: bool) -> Iterator[Stops]:
     """Yield the categories of unsafe setting to check before this fault may hit the store's primary."""
-    pods = reader.pod_objects(name)
-
-    def restart_erases_data() -> bool:
-        empties_all_memory = bool(entry.failover) and isinstance(fault, PodsCrashed)
-        return empties_all_memory or any(restart_erases_store(fault, store, pod) for pod in pods)
-
+    profile, locator = world.suite.profile, data_locator(world)
+    entry = profile.stores[name]
+    reader = world.installation.platform.instances(profile)
     return blocking_categories_for_store(
         effects_of(fault),
         entry,
         hits_all_members=hits_all,
         partitions_members=_is_partition(fault, _companion_addresses(reader, name, entry)),
-        restarts_container=any(restarts_container(fault, pod, entry.container) for pod in pods),
-        restart_erases_data=restart_erases_data,
+        restarts_container=locator.may_restart_store(fault, name),
+        restart_erases_data=lambda: locator.restart_erases_store(fault, name, store),
     )
 
 
 def _is_partition(fault: Fault, companion_addresses: Iterable[str]) -> bool:
     """Return whether the fault cuts pods off from their peers or failover manager while clients still reach them."""
-    if not isinstance(fault, PodsCutOff):
+    if not isinstance(fault, DropsPackets):
         return False
     drop_rules = [rule for rule in fault.rules if rule["share"] == 1]
     drops_everything = any(rule.keys() == {"way", "share"} for rule in drop_rules)

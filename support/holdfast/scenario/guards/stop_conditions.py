@@ -21,12 +21,11 @@ from holdfast.base.errors import Unknown
 from holdfast.base.stops import TrippedCondition
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
 from holdfast.facts.redaction import REDACTOR, redact, replace_control_characters
-from holdfast.kube import Cluster
-from holdfast.kube.locality import is_in_cluster
-from holdfast.kube.lookups import stored_certificates, stored_text
 from holdfast.observer.agent.failure import NetworkFailure
 from holdfast.observer.agent.reading import text_contains
-from holdfast.observer.observer import AgentClient, HttpAnswer, Observer
+from holdfast.observer.agent_client import Agent
+from holdfast.observer.observer import HttpAnswer, Observer
+from holdfast.platforms.base import Platform
 from holdfast.profiles import Profile
 from holdfast.profiles.stop import StopCondition
 from holdfast.scenario.platform.authority import contains_credentials
@@ -61,16 +60,16 @@ class StopConditions:
     def __init__(
         self,
         profile: Profile,
-        cluster: Cluster,
+        platform: Platform,
         observer: Callable[[], Observer],
         answer_s: float = CONDITION_TIMEOUT_S,
     ) -> None:
         self._conditions = profile.stop_when
         self._namespace = profile.cluster.namespace
-        self._cluster = cluster
+        self._platform = platform
         self._observer = observer
         self._timeout_s = answer_s
-        self._agents: Sequence[AgentClient] = ()  # the one that responded most recently comes first
+        self._agents: Sequence[Agent] = ()  # the one that responded most recently comes first
         self._requests: dict[str, dict[str, Any]] = {}
 
     def prepare(self) -> TrippedCondition | None:
@@ -102,7 +101,7 @@ class StopConditions:
     def _prepare_requests(self) -> list[ConditionReading]:
         """Build and cache the HTTP request for each stop condition. Return an error result for each that failed."""
         failures = []
-        agents: Sequence[AgentClient] = ()
+        agents: Sequence[Agent] = ()
         for name, condition in self._conditions.items():
             try:
                 agents = agents or self._observer().agents()
@@ -137,11 +136,11 @@ class StopConditions:
         Several observers may be used, because the fault may have cut one off. The observer enforces the request's
         timeout. If an observer itself is unreachable, that says nothing about the URL, so retry while there is time.
         """
-        results: queue.SimpleQueue[tuple[AgentClient, HttpAnswer | Exception]] = queue.SimpleQueue()
+        results: queue.SimpleQueue[tuple[Agent, HttpAnswer | Exception]] = queue.SimpleQueue()
         responded = threading.Event()
-        deadline = Deadline(self._timeout_s + _HEDGE_S + self._cluster.travel_s)
+        deadline = Deadline(self._timeout_s + _HEDGE_S + self._platform.travel_s)
 
-        def send_from(agent: AgentClient) -> None:
+        def send_from(agent: Agent) -> None:
             while True:
                 try:
                     results.put((agent, agent.http(request, self._timeout_s)))
@@ -207,23 +206,23 @@ class StopConditions:
         parts = urlsplit(url)
         if parts.scheme == "https":
             return
-        if not is_in_cluster(self._cluster, parts.hostname or "", [self._namespace], self._observer().ask_dns):
+        if not self._platform.is_internal(parts.hostname or "", [self._namespace], self._observer().ask_dns):
             raise Unknown("its credentials would leave the cluster without TLS; use https://, or set `verify: false`")
 
     def _qualified_url(self, url: str) -> str:
         """Add the profile's namespace to a bare Service name, because the observer runs in another namespace."""
         parts = urlsplit(url)
         host = parts.hostname or ""
-        if re.fullmatch(r"[^.:]+", host):
+        if re.fullmatch(r"[^.:]+", host) and not self._platform.why_not_kubernetes:
             port_suffix = parts.netloc[len(host) :]
             parts = parts._replace(netloc=f"{host}.{self._namespace}.svc{port_suffix}")
         return parts.geturl()
 
     def _credential(self, reference: str) -> str:
         """Read a token or password from "<secret>/<key>", and redact it from all output."""
-        value = stored_text(self._cluster, "secrets", reference, self._namespace).strip()
+        value = self._platform.secret(self._namespace, reference).strip()
         if not value:
-            raise Unknown(f"the Secret key {reference} in {self._namespace} is missing or empty")
+            raise Unknown(f"the credential {reference} is empty")
         REDACTOR.register(value)
         if "\n" in value or "\r" in value:
             raise Unknown(f"{reference} has several lines, so it cannot be a token or password")
@@ -231,13 +230,10 @@ class StopConditions:
 
     def _certificates(self, reference: str) -> str:
         """Read the PEM certificates at "<name>/<key>" of a Secret or ConfigMap. Raise Unknown if there are none."""
-        certificates = stored_certificates(self._cluster, reference, self._namespace)
-        if not certificates:
-            raise Unknown(f"no Secret or ConfigMap in {self._namespace} has a PEM certificate at {reference}")
-        return "\n".join(certificates)
+        return "\n".join(self._platform.certificates(self._namespace, reference))
 
 
-def _spread_sample(agents: list[AgentClient], count: int) -> list[AgentClient]:
+def _spread_sample(agents: list[Agent], count: int) -> list[Agent]:
     """Return up to `count` agents from evenly spaced positions of the list."""
     stride = max(1, math.ceil(len(agents) / count))
     return agents[::stride]

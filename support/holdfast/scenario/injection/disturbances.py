@@ -1,7 +1,7 @@
 """Builds network faults and full disks for any pods of the profile.
 
 `cut_off`, `packet_loss`, `packet_delay` and `full_volume` each return a `FaultFactory`, because a step knows the fault
-before the target pods are chosen. The node agent carries the faults out. A "witness" is an address that the agent
+before the target pods are chosen. The platform carries the faults out. A "witness" is an address that it
 tries to reach, to verify that a network partition is in effect.
 """
 
@@ -17,12 +17,8 @@ from holdfast.facts.caveats import attach_caveat
 from holdfast.faults.base import Fault
 from holdfast.faults.guards import MAX_FAULT_DURATION_S
 from holdfast.faults.node_agent.effects import (
-    DEFAULT_WITNESSES,
-    PacketsDelayed,
-    PodsCutOff,
     VolumesFilled,
     Witness,
-    addresses_of,
     bidirectional_rules,
 )
 from holdfast.faults.node_agent.fault import JobSettings, why_no_agent
@@ -30,7 +26,7 @@ from holdfast.faults.node_agent.program.network import API, DNS
 from holdfast.faults.volumes import VolumeFull
 from holdfast.kube import Json
 from holdfast.kube.workloads import claims_of, is_ready
-from holdfast.observer.install import NAMESPACE
+from holdfast.platforms.faults import Endpoint, NetworkFaults, PacketDrop
 from holdfast.profiles.external import External
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import InstallationView, Pod, Workload, WorkloadReader, read_pod
@@ -39,7 +35,6 @@ from holdfast.scenario.world import World
 FaultFactory = Callable[[Workload, Sequence[Pod]], Fault]  # builds the fault for these pods of this workload
 # Chooses the pods, and injects the fault under the scenario's traffic.
 NetworkFaultInjector = Callable[[World, FaultFactory], None]
-_Endpoint = tuple[str, int]  # an IP address and a port
 
 CUT_OFF = "is cut off from the "  # followed by a `CutFrom`, or by the name of a workload or store
 _DNS_PORT = 53
@@ -77,36 +72,20 @@ def cut_off(whom: CutFrom | str, seconds: float) -> FaultFactory:
         if peer is CutFrom.NETWORK:
             return isolation_fault(system, pods, seconds)
         rules, witnesses = _plan_cut(workload, pods, peer)
-        return PodsCutOff(
-            job_settings(system),
-            system.namespace,
-            _pod_names(pods),
-            seconds,
-            f"cut off from the {peer}",
-            rules,
-            witnesses,
-            isolating=peer is CutFrom.OTHERS,
-        )
+        drop = PacketDrop(f"cut off from the {peer}", rules, witnesses, isolating=peer is CutFrom.OTHERS)
+        return network_of(system).drop(system.profile, _pod_names(pods), seconds, system.run, drop)
 
     return make
 
 
 def isolation_fault(
     system: InstallationView, pods: Sequence[Pod], seconds: float, spared: Collection[str] = ()
-) -> PodsCutOff:
+) -> Fault:
     """Build the fault that cuts pods off from all but the `spared` addresses, even from the kubelet's probes."""
     rules = [*bidirectional_rules(0, addresses=sorted(spared)), *bidirectional_rules(1)]
-    return PodsCutOff(
-        job_settings(system),
-        system.namespace,
-        [pod.name_from(system.namespace) for pod in pods],
-        seconds,
-        f"cut off from the {CutFrom.NETWORK}",
-        rules,
-        DEFAULT_WITNESSES,
-        probed=False,
-        isolating=True,
-    )
+    drop = PacketDrop(f"cut off from the {CutFrom.NETWORK}", rules, probed=False, isolating=True)
+    names = [pod.name_from(system.namespace) for pod in pods]
+    return network_of(system).drop(system.profile, names, seconds, system.run, drop)
 
 
 def packet_loss(percent: float, seconds: float) -> FaultFactory:
@@ -117,10 +96,8 @@ def packet_loss(percent: float, seconds: float) -> FaultFactory:
     def make(workload: Workload, pods: Sequence[Pod]) -> Fault:
         system = workload.system
         # Only incoming packets, because a sender notices at once when its own host drops a packet.
-        rules = [{"way": "in", "share": percent / 100}]
-        return PodsCutOff(
-            job_settings(system), system.namespace, _pod_names(pods), seconds, f"{percent:g} % lost", rules
-        )
+        drop = PacketDrop(f"{percent:g} % lost", [{"way": "in", "share": percent / 100}])
+        return network_of(system).drop(system.profile, _pod_names(pods), seconds, system.run, drop)
 
     return make
 
@@ -132,7 +109,7 @@ def packet_delay(late: float, seconds: float) -> FaultFactory:
 
     def make(workload: Workload, pods: Sequence[Pod]) -> Fault:
         system = workload.system
-        return PacketsDelayed(job_settings(system), system.namespace, _pod_names(pods), seconds, late)
+        return network_of(system).delay(system.profile, _pod_names(pods), seconds, system.run, late)
 
     return make
 
@@ -145,6 +122,8 @@ def full_volume(seconds: float) -> FaultFactory:
 
     def make(workload: Workload, pods: Sequence[Pod]) -> Fault:
         system = workload.system
+        if reason := system.platform.why_not_kubernetes:  # a volume of Docker has no size of its own
+            raise Skipped(reason)
         target = workload.place(pods[0])
         folder = _volume_path(workload, pods[0])
         if why_no_agent(system.profile):
@@ -170,9 +149,17 @@ def why_out_of_range(percent: float = 100.0, late: float = 0.0, seconds: float =
     return ""
 
 
+def network_of(system: InstallationView) -> NetworkFaults:
+    """Return the platform's builder of network faults. Raise Skipped if this profile can have none."""
+    network = system.platform.faults.network
+    if reason := network.why_unavailable(system.profile):
+        raise Skipped(reason)
+    return network
+
+
 def job_settings(system: InstallationView) -> JobSettings:
     """Return the settings for the node agent's Jobs. Raise Skipped if the agent may not run."""
-    if reason := why_no_agent(system.profile):
+    if reason := system.platform.why_not_kubernetes or why_no_agent(system.profile):
         raise Skipped(reason)
     return JobSettings(system.run, system.profile.observer)
 
@@ -233,11 +220,7 @@ def report_spared_pods(system: Installation, nodes: Collection[str], hit: Sequen
 
 def observers_on(system: InstallationView, nodes: Collection[str]) -> list[str]:
     """Return the addresses of the observers on these nodes."""
-    addresses: list[str] = []
-    for pod in system.cluster.list("pods", NAMESPACE, "holdfast.dev/role=observer"):
-        if pod["spec"].get("nodeName") in nodes:
-            addresses.extend(addresses_of(pod))
-    return addresses
+    return system.platform.faults.network.observer_addresses(nodes)
 
 
 # The addresses behind "is cut off from the ...".
@@ -275,8 +258,8 @@ def _drop_all_but_clients(store: Workload, pods: Sequence[Pod]) -> list[Json]:
     system = store.system
     store_entries = _with_companions(store)
     client_entries = [name for name in system.profile.entries if name not in store_entries]
-    store_addresses = _pod_addresses(_pod_bodies(system, store_entries))
-    spared = _pod_addresses(_pod_bodies(system, client_entries)) - store_addresses
+    store_addresses = _pod_addresses(system, store_entries)
+    spared = _pod_addresses(system, client_entries) - store_addresses
     spared.update(observers_on(system, {pod.node for pod in pods}))
     return [
         *bidirectional_rules(0, addresses=sorted(spared)),
@@ -286,64 +269,27 @@ def _drop_all_but_clients(store: Workload, pods: Sequence[Pod]) -> list[Json]:
 
 
 def _workload_addresses(workload: Workload, excluded: Sequence[Pod]) -> list[str]:
-    """Return the IP addresses to block to make a workload unreachable: its pods, Services and their endpoints.
-
-    The Services of its connection pooler count too. Both Service and endpoint addresses are needed, because some CNIs
-    translate a Service's address inside the pod.
-    """
-    system = workload.system
-    bodies = _pod_bodies(system, _with_companions(workload))
-    pod_addresses = _pod_addresses(bodies)
-    named_services = _services_in_profile(workload)
-
-    addresses = set(pod_addresses)
-    services = set(named_services)
-    for endpoint_slice in system.cluster.list("endpointslices", system.namespace):
-        service_name = _service_of(endpoint_slice)
-        backends = _slice_addresses(endpoint_slice)
-        if service_name in named_services:
-            addresses.update(backends)
-        elif pod_addresses.intersection(backends):
-            services.add(service_name)
-    for service in system.cluster.list("services", system.namespace):
-        if service["metadata"]["name"] in services:
-            addresses.update(_cluster_ips(service))
-
-    excluded_names = {pod.name_from(system.namespace) for pod in excluded}
-    excluded_bodies = [body for body in bodies if body["metadata"]["name"] in excluded_names]
-    return sorted(addresses - _pod_addresses(excluded_bodies))
+    """Return the IP addresses to block to make a workload unreachable, except for those of the `excluded` pods."""
+    system, entries = workload.system, _with_companions(workload)
+    own = _pod_addresses(system, entries)
+    services = system.platform.faults.network.service_addresses(system.profile, workload.name, own)
+    kept = _pod_addresses(system, entries, {pod.name_from(system.namespace) for pod in excluded})
+    return sorted((own | services) - kept)
 
 
-def _services_in_profile(workload: Workload) -> set[str]:
-    """Return the names of all Services that the profile lists for a workload, including a store's client endpoints."""
-    entry = workload.entry
-    names = {*entry.services, getattr(entry, "client_service", "")}
-    names.update(endpoint.name for endpoint in getattr(entry, "write_endpoints", ()))
-    return names - {""}
-
-
-def _external_endpoints(system: InstallationView, store: External) -> list[_Endpoint]:
+def _external_endpoints(system: InstallationView, store: External) -> list[Endpoint]:
     """Resolve a store outside the cluster to (IP address, port) pairs. Raise Unknown if its name does not resolve.
 
     If a Service without a selector points to the store, include both its cluster IP and its backends. The port matters
     because other services may share an address.
     """
-    resolved: set[_Endpoint] = set()
+    resolved: set[Endpoint] = set()
     for _ in range(_DNS_LOOKUPS):
         resolved.update((address, store.port) for address in system.observer.ask_dns(store.host))
     if not resolved:
-        raise Unknown(f"the name {store.host} does not resolve in the cluster, so nothing can be cut off from it")
+        raise Unknown(f"the name {store.host} does not resolve for the observer, so nothing can be cut off from it")
 
-    aliases: set[_Endpoint] = set()
-    all_slices = system.cluster.list("endpointslices", system.namespace)
-    for service in system.cluster.list("services", system.namespace):
-        slices = [body for body in all_slices if _service_of(body) == service["metadata"]["name"]]
-        for port in service["spec"].get("ports") or []:
-            endpoints = {(address, port["port"]) for address in _cluster_ips(service)}
-            for endpoint_slice in slices:
-                endpoints.update(_slice_endpoints(endpoint_slice, port.get("name", "")))
-            if endpoints & resolved:
-                aliases.update(endpoints)
+    aliases = system.platform.faults.network.aliases(system.profile, resolved)
     return [*sorted(resolved), *sorted(aliases - resolved)]
 
 
@@ -366,51 +312,14 @@ def _with_companions(workload: Workload) -> list[str]:
     return [workload.name, *companions]
 
 
-def _pod_bodies(system: InstallationView, entries: Iterable[str]) -> list[Json]:
-    """Return the API objects of the pods of these workloads."""
-    bodies: list[Json] = []
-    for name in entries:
-        bodies.extend(system.parts.pod_objects(name))
-    return bodies
-
-
-def _pod_addresses(bodies: Iterable[Json]) -> set[str]:
-    """Return all IP addresses of these Pod API objects."""
+def _pod_addresses(system: InstallationView, entries: Iterable[str], only: Collection[str] | None = None) -> set[str]:
+    """Return all IP addresses of the pods of these workloads, or of those among them whose names are in `only`."""
     addresses: set[str] = set()
-    for body in bodies:
-        addresses.update(addresses_of(body))
+    for name in entries:
+        for pod_name, own in system.platform.faults.network.addresses(system.profile, name).items():
+            if only is None or pod_name in only:
+                addresses.update(own)
     return addresses
-
-
-def _cluster_ips(service: Json) -> list[str]:
-    """Return a Service's cluster IPs. A headless Service has none."""
-    addresses = service["spec"].get("clusterIPs") or [service["spec"].get("clusterIP")]
-    return [address for address in addresses if address and address != "None"]
-
-
-def _service_of(endpoint_slice: Json) -> str:
-    """Return the name of the Service that owns an EndpointSlice, or an empty string."""
-    labels = endpoint_slice["metadata"].get("labels") or {}
-    return str(labels.get("kubernetes.io/service-name", ""))
-
-
-def _slice_addresses(endpoint_slice: Json) -> list[str]:
-    """Return the addresses of all endpoints in an EndpointSlice, ready or not."""
-    addresses: list[str] = []
-    for endpoint in endpoint_slice.get("endpoints") or []:
-        addresses.extend(endpoint["addresses"])
-    return addresses
-
-
-def _slice_endpoints(endpoint_slice: Json, port_name: str) -> list[_Endpoint]:
-    """Return the IP addresses in an EndpointSlice, each with the number of the named port."""
-    if endpoint_slice.get("addressType") == "FQDN":
-        return []
-    endpoints: list[_Endpoint] = []
-    for port in endpoint_slice.get("ports") or []:
-        if port.get("name", "") == port_name and port.get("port"):
-            endpoints.extend((address, port["port"]) for address in _slice_addresses(endpoint_slice))
-    return endpoints
 
 
 def _pod_names(pods: Sequence[Pod]) -> list[str]:

@@ -13,12 +13,11 @@ from math import inf
 
 from holdfast.base.errors import Broken, Refusal, Skipped, Unknown
 from holdfast.base.expect import expect
-from holdfast.base.explanation import Complaint, Detail
+from holdfast.base.explanation import Advice, Complaint, Detail, Explanation
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
 from holdfast.clusters.base import NodeFaults
 from holdfast.facts.attach import attach_text
 from holdfast.facts.caveats import attach_caveat
-from holdfast.faults import history
 from holdfast.faults.base import DeniedMidway, Fault, FaultRunner, Injection, LeavesTraces, Marker
 from holdfast.faults.calls import ProxyFault
 from holdfast.faults.intents import ByItself
@@ -40,6 +39,7 @@ from holdfast.scenario.cleanup.recovery import (
 from holdfast.scenario.cleanup.recovery_tracker import RecoveryTracker
 from holdfast.scenario.guards import preconditions, safety
 from holdfast.scenario.injection.hits import get_declared_hits
+from holdfast.scenario.judging.blame import suggested_fixes
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import Pod
 from holdfast.scenario.traffic import streams
@@ -113,6 +113,7 @@ class Injector:
     full_duration_injections: list[Injection] = field(default_factory=list)
     stable_period_s: float = 0.0  # the seconds for which the system must stay healthy to count as recovered
     has_injected: bool = False  # whether any fault may have taken effect
+    has_helped: bool = field(default=False, init=False)  # whether holdfast had to start an instance itself
     last_problems: Sequence[Complaint] = field(default=(), init=False)  # from the latest check for recovery
     injected: list[InjectedFault] = field(default_factory=list)
     comeback: RecoveryTracker = field(init=False)
@@ -137,12 +138,12 @@ class Injector:
         """
         get_declared_hits(self.world).require_covers(fault, self.system)
         _require_opt_in(fault, self.system)
-        self.runner.check_other_namespaces(fault)  # first: no opt-in for data loss would allow such a fault
+        self.runner.check_reach(fault)  # first: no opt-in for data loss would allow such a fault
         safety.require_safe_fault(self.world, fault, hit, not_injected_clause(self.world))
         runs = [*_admit_in_other_streams(self.world), *guard_of(self.world).admit_fault(runs)]
 
         self._prepare_recovery(fault, hit, calm)
-        history.log_fault(self.system.cluster, fault.target, fault.seconds, self.world.suite.run)
+        self.system.platform.faults.log_fault(fault, self.world.suite.run)
         had_injected = self.has_injected
         self.has_injected = True
         record = InjectedFault(fault, hit, step_text=get_declared_hits(self.world).step_text)
@@ -221,6 +222,7 @@ class Injector:
         self.world.clean_ups.add_or_replace(
             "verify that the system has fully recovered", self._require_recovery_at_clean_up
         )
+        self.world.clean_ups.add_or_replace("start what has not come back", self._start_exited)
         self.world.clean_ups.add_or_replace("end every fault", self.end_all)
         self.comeback.record_fault_start()
 
@@ -244,6 +246,14 @@ class Injector:
             return read_system_health(self.system, deadline, self.replicas_before)
 
         self.comeback.poll_health(read_health)
+
+    def _start_exited(self) -> None:
+        """Start the instances that would stay down for good. Raise Broken if there are any: they did not heal."""
+        if findings := list(self.runner.start_exited()):
+            self.has_helped = True
+            self._record_recovery_promise(kept=False)
+            headline = self._with_promise_id("The system has not recovered by itself, so holdfast has started it again")
+            raise Broken(Explanation(f"{headline}.", observations=findings, advice=Advice(suggested_fixes(findings))))
 
     def _require_recovery_at_clean_up(self) -> None:
         """Raise Broken, and add a warning to the report, if the system has not recovered by the scenario's end."""
@@ -286,7 +296,7 @@ class Injector:
             self._with_promise_id("A pod has restarted although no fault hit it"),
         )
         self.require_no_drift()
-        self._record_recovery_promise(kept=True)
+        self._record_recovery_promise(kept=not self.has_helped)
 
     def require_no_drift(self) -> None:
         """Raise Broken unless labels, settings and replica counts are as they were before the first fault."""

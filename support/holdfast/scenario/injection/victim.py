@@ -36,6 +36,7 @@ POD_LOSSES = {
 }
 
 HANGS = "hangs"
+STOPPED = "is stopped"
 PACKET_FAULT_TEXT = "loses or delays packets"  # stands for the steps that give a percentage or a delay
 _NETWORK_FAULTS = (f"{CUT_OFF}...", "loses ... % of its packets", "sends its packets ... late")
 
@@ -89,11 +90,11 @@ class Victim:
     def inject_network_fault(self, world: World, make: FaultFactory) -> None:
         """Inject the network fault that `make` builds.
 
-        Raise Skipped if the node agent may not run, and Unknown if this victim is not a set of pods.
+        Raise Skipped if the platform can inject none, and Unknown if this victim is not a set of pods.
         """
         if self.aim is None:
             raise Unknown(self.why_unsupported(timed=PACKET_FAULT_TEXT))
-        disturbances.job_settings(world.installation)  # skips the scenario before any traffic is warmed up
+        disturbances.network_of(world.installation)  # skips the scenario before any traffic is warmed up
         self.aim(world, make)
 
     def why_unsupported(self, one_off: str = "", timed: str = "") -> str:

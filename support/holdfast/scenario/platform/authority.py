@@ -8,10 +8,9 @@ from urllib.parse import urlsplit
 from holdfast.base.errors import Unknown
 from holdfast.base.explanation import Explanation
 from holdfast.facts.redaction import redact
-from holdfast.kube.locality import is_in_cluster
-from holdfast.kube.lookups import stored_certificates
 from holdfast.observer.agent.tls import REQUIRED, Tls
 from holdfast.observer.clients.http import UNVERIFIED_REMEDY
+from holdfast.profiles.values import REMOTE
 from holdfast.scenario.platform.workloads import InstallationView
 
 
@@ -30,7 +29,7 @@ class WebsiteTrust:
         if has_credentials and self._must_protect(hostname, base):
             return {**self._verified(), REQUIRED: "yes"}
         if verifies is None:
-            verifies = bool(site.authority) and hostname == site.hostname
+            verifies = self._is_remote or (bool(site.authority) and hostname == site.hostname)
         return self._verified() if verifies else {}
 
     def tls_for_request(self, base: str, request: object) -> Tls:
@@ -41,20 +40,34 @@ class WebsiteTrust:
         if not (contains_credentials(request) and self._must_protect(self._system.profile.site.hostname, base)):
             return {}
         if not base.startswith("https://"):
-            headline = f"holdfast did not send credentials to {base}, which is outside the cluster and has no TLS."
+            place = self._system.platform.noun
+            headline = f"holdfast did not send credentials to {base}, which is outside {place} and has no TLS."
             raise Unknown(Explanation(headline, remedies=[UNVERIFIED_REMEDY]))
         return self._verified()
+
+    def tls_for_page(self, base: str) -> Tls:
+        """Return the TLS settings of the traffic that keeps requesting the website's page."""
+        site = self._system.profile.site
+        if not base.startswith("https://") or site.verifies(site.hostname) is False:
+            return {}
+        is_protected = site.login and self._must_protect(site.hostname, base)
+        return self._verified() if self._is_remote or is_protected else {}
+
+    @property
+    def _is_remote(self) -> bool:
+        """Whether holdfast is a client like any other, for which a certificate that is not trusted is an outage."""
+        return self._system.profile.platform == REMOTE
 
     def _must_protect(self, hostname: str, base: str) -> bool:
         system, site = self._system, self._system.profile.site
         if site.verifies(hostname) is False:
             return False
         target = urlsplit(base).hostname or ""
-        if hostname == site.service:
+        if hostname == site.service and not system.platform.why_not_kubernetes:
             target = f"{site.service}.{system.namespace}.svc"
         if target not in self._is_in_cluster:
-            self._is_in_cluster[target] = is_in_cluster(
-                system.cluster, target, [system.namespace, site.entrance], system.observer.ask_dns
+            self._is_in_cluster[target] = system.platform.is_internal(
+                target, [system.namespace, site.entrance], system.observer.ask_dns
             )
         return not self._is_in_cluster[target]
 
@@ -73,22 +86,14 @@ def contains_credentials(request: object) -> bool:
 def private_ca(system: InstallationView) -> list[str]:
     """Return the certificates of the profile's private CA, if it names one. Raise Unknown if they cannot be read."""
     reference = system.profile.site.authority
-    if not reference:
-        return []
-    certificates = stored_certificates(system.cluster, reference, system.namespace)
-    if not certificates:
-        raise Unknown(
-            f"no Secret or ConfigMap in {system.namespace} has a PEM certificate at {reference}: "
-            "correct the key `authority` of the website in the profile"
-        )
-    return certificates
+    return system.platform.certificates(system.namespace, reference) if reference else []
 
 
 def website_host_names(system: InstallationView) -> list[str]:
     """Return the website's host names. A Service has several, and its certificate needs only one of them."""
     site = system.profile.site
     names = [site.hostname]
-    if site.service:
+    if site.service and not system.platform.why_not_kubernetes:
         service = f"{site.service}.{system.namespace}"
         names += [service, f"{service}.svc", f"{service}.svc.cluster.local"]
     return names

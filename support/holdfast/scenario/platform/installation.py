@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import base64
 import copy
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
@@ -11,11 +10,10 @@ from typing import Any, ClassVar, Self, TypeVar, cast
 from urllib.parse import urlencode, urlsplit
 
 from holdfast.base.errors import Unknown
-from holdfast.base.explanation import Explanation
 from holdfast.base.hosts import bracket_ipv6, with_port
 from holdfast.base.waiting import Deadline
 from holdfast.facts.redaction import REDACTOR
-from holdfast.kube import Cluster, Json, NotFound
+from holdfast.kube import Cluster, Json
 from holdfast.kube.workloads import is_ready
 from holdfast.observer.agent.failure import NetworkFailure
 from holdfast.observer.clients.http import (
@@ -29,15 +27,17 @@ from holdfast.observer.clients.sql import SqlClient
 from holdfast.observer.load import LoadPlan
 from holdfast.observer.observer import HttpAnswer, Observer, require_http_answer
 from holdfast.observer.placement import CONTROL_PLANE
+from holdfast.platforms.base import Platform
+from holdfast.platforms.instances import InstanceReader
 from holdfast.profiles import model
 from holdfast.profiles.stores import CACHE, DATABASE
 from holdfast.profiles.subject import narrow_profile
 from holdfast.scenario.cleanup.left_data import ScenarioLeftovers
 from holdfast.scenario.inspections.refusals import KUBERNETES_REJECTIONS, RejectionReason
 from holdfast.scenario.platform.authority import WebsiteTrust
-from holdfast.scenario.platform.services import ServiceReader
+from holdfast.scenario.platform.services import NamedServices, ServiceReader
 from holdfast.scenario.platform.store_workload import StoreWorkload, workload_class_for
-from holdfast.scenario.platform.workloads import Pod, Workload, WorkloadReader
+from holdfast.scenario.platform.workloads import Pod, Workload
 from holdfast.scenario.suite import Component, ScenarioScope
 from holdfast.scenario.traffic import Traffic
 
@@ -66,7 +66,6 @@ class Installation:
 
     def __init__(self, world: ScenarioScope) -> None:
         suite = world.suite
-        self.cluster = suite.cluster
         self.profile = narrow_profile(suite.profile, world.subject)
         self.run = suite.run
         self.namespace = self.profile.cluster.namespace
@@ -77,6 +76,16 @@ class Installation:
         self.store_names_by_noun: dict[str, str] = {}
         self._suite = suite
         self._observer = suite.observer
+
+    @cached_property
+    def platform(self) -> Platform:
+        """Where the system runs: on Kubernetes, on Docker Compose, or behind URLs and addresses."""
+        return self._suite.platform
+
+    @cached_property
+    def cluster(self) -> Cluster:
+        """The client for the Kubernetes API. On any other platform it raises Skipped, which skips the scenario."""
+        return self._suite.cluster
 
     def clean_up(self, name: str, action: Callable[[], None]) -> None:
         """Run `action` when the scenario ends. A `name` that begins with "remove" marks test data, which KEEP keeps."""
@@ -100,20 +109,22 @@ class Installation:
         view._original = original
         view.namespace = namespace
         view.profile = original.profile.seen_from(namespace)
-        view.parts = WorkloadReader(view.cluster, view.profile)
+        view.parts = self.platform.instances(view.profile)
         view.service_reader = ServiceReader(view.cluster, view.profile, view.parts)
         return view
 
     # Workloads and stores
 
     @cached_property
-    def parts(self) -> WorkloadReader:
-        """The object that reads the profile's workloads and their pods from the Kubernetes API."""
-        return WorkloadReader(self.cluster, self.profile)
+    def parts(self) -> InstanceReader:
+        """The object that reads the profile's workloads and their pods from the platform."""
+        return self.platform.instances(self.profile)
 
     @cached_property
-    def service_reader(self) -> ServiceReader:
+    def service_reader(self) -> ServiceReader | NamedServices:
         """The reader of the profile's Services."""
+        if self.platform.why_not_kubernetes:
+            return NamedServices(self.profile, self.parts)
         return ServiceReader(self.cluster, self.profile, self.parts)
 
     @cached_property
@@ -209,7 +220,7 @@ class Installation:
 
     @property
     def observer(self) -> Observer:
-        """The observer inside the cluster, which is installed when it is first needed."""
+        """The observer, which is started when it is first needed."""
         return self._observer()
 
     @cached_property
@@ -231,6 +242,8 @@ class Installation:
         site = self.profile.site
         if site.address:
             return {site.address: site.connect_address}
+        if self.platform.why_not_kubernetes:  # no ingress controller stands in for the URL's own host
+            return {site.host: site.host}
         return ingresses_by_node(self.cluster, site.entrance)
 
     @property
@@ -243,7 +256,7 @@ class Installation:
         """An in-cluster client for the website. It uses the Ingress, unless the site's host is its Service."""
         site = self.profile.site
         hostname = site.host.partition(":")[0]
-        if hostname in self.profile.entry(self.application).services:
+        if not self.platform.why_not_kubernetes and hostname in self.profile.entry(self.application).services:
             return self.service(self.application)
         base = f"{site.scheme}://{self.ingress_addresses[0]}"
         return HttpClient(self.observer, base, site.host, self.run, self.trust.tls_for_request)
@@ -254,9 +267,8 @@ class Installation:
         if not services:
             raise ValueError(f"the profile names no Service in front of the {part}")
         name, ports = next(iter(services.items()))
-        return HttpClient(
-            self.observer, f"http://{name}.{self.profile.namespace_of(part)}:{min(ports)}", name, self.run
-        )
+        host = self.platform.host_of(self.profile.namespace_of(part), name)
+        return HttpClient(self.observer, f"http://{host}:{min(ports)}", name, self.run)
 
     def pod_client(self, pod: Pod, part: str = "") -> PodClient:
         """Return a client for one pod of the application or the named workload, bypassing Ingress and proxies."""
@@ -287,25 +299,16 @@ class Installation:
         """Return the credential at "<secret>/<key>", and redact it from all output. Raise Unknown if it is missing."""
         if not place:
             return ""
-        name, _, key = place.partition("/")
-        try:
-            data = self.cluster.get("secrets", name, self.namespace).get("data", {})
-        except NotFound:
-            data = {}
-        if key not in data:
-            contents = f"has the keys {', '.join(sorted(data))}" if data else "is missing or empty"
-            remedy = f"The Secret {name} in {self.namespace} {contents}. Correct <secret>/<key> in the profile."
-            raise Unknown(Explanation(f"the credential {place} was not found", remedies=[remedy]))
-        value = base64.b64decode(data[key]).decode()
+        value = self.platform.secret(self.namespace, place)
         REDACTOR.register(value)
         return value
 
     def configured(self, place: str) -> str:
         """Return the setting at "<config map>/<key>". Raise Unknown if the key is missing."""
         name, _, key = place.partition("/")
-        data = self.cluster.get("configmaps", name, self.namespace).get("data", {})
+        data = self.platform.settings(self.namespace, name)
         if key not in data:
-            raise Unknown(f"the ConfigMap key {place} was not found")
+            raise Unknown(f"the {self.platform.setting_noun} {place} was not found")
         return str(data[key])
 
     # Hooks that a system's subclass may override. By default, checks rely on what holdfast can observe by itself.

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from holdfast.kube import ApiError
-from holdfast.kube.workloads import mount_containing
 from holdfast.scenario.platform.workloads import Pod, Workload
 
 _COMMAND_S = 10.0
@@ -11,12 +10,9 @@ _COMMAND_S = 10.0
 
 def mount_point(workload: Workload, pod: Pod, folder: str) -> str:
     """Return the mount point that holds a folder, following symbolic links. Without a shell, go by the pod's spec."""
-    system = workload.system
     output = _read_path_and_mounts(workload, pod, folder)
     if not output:
-        body = system.cluster.get("pods", pod.name, system.namespace)
-        mount = mount_containing(body, workload.entry.container, folder)
-        return str(mount["mountPath"]).rstrip("/") if mount else "/"
+        return workload.spec_of(pod).mount_of(folder) or "/"
 
     real_path, *mountinfo = output
     enclosing = []
@@ -33,7 +29,7 @@ def _read_path_and_mounts(workload: Workload, pod: Pod, folder: str) -> list[str
     container = workload.entry.container
     command = ["sh", "-c", 'cd -P "$1" && pwd -P && cat /proc/self/mountinfo', "sh", folder]
     try:
-        result = system.cluster.exec(system.namespace, pod.name, command, container=container, within=_COMMAND_S)
+        result = system.platform.exec(system.namespace, pod.name, command, container=container, within=_COMMAND_S)
     except ApiError as error:
         if error.status == 500:  # the runtime could not start the command
             return []

@@ -12,9 +12,9 @@ from holdfast.kube.endpoints import routed_slices
 from holdfast.kube.lookups import find
 from holdfast.kube.references import reference_to
 from holdfast.observer.observer import Observer
+from holdfast.platforms.instances import InstanceReader, Pod
 from holdfast.profiles import Profile
 from holdfast.profiles.stores import Server
-from holdfast.scenario.platform.workloads import Pod, WorkloadReader
 
 
 @dataclass(frozen=True, slots=True)
@@ -87,7 +87,7 @@ class ServiceState:
 class ServiceReader:
     """Reads the Services of the profile with their endpoints."""
 
-    def __init__(self, cluster: Cluster, profile: Profile, parts: WorkloadReader) -> None:
+    def __init__(self, cluster: Cluster, profile: Profile, parts: InstanceReader) -> None:
         self._cluster = cluster
         self._profile = profile
         self._parts = parts
@@ -190,6 +190,44 @@ class ServiceReader:
                 if pod.ip:
                     return "IPv6" if ":" in pod.ip else "IPv4"
         return "IPv4"
+
+
+class NamedServices:
+    """The services of a platform without Service objects: a name resolves to every running instance, ready or not."""
+
+    def __init__(self, profile: Profile, parts: InstanceReader) -> None:
+        self._profile = profile
+        self._parts = parts
+
+    def read(self) -> list[ServiceState]:
+        """Read the state of every service that has a port in the profile."""
+        states = []
+        for workload, entry in self._profile.entries.items():
+            for name, ports in entry.services.items():
+                if ports == {0}:
+                    continue
+                pods = self._instances(name)
+                ips, ready_ips = frozenset(pod.ip for pod in pods), frozenset(pod.ip for pod in pods if pod.ready)
+                states.append(ServiceState(name, True, ports, ports, ips, ready_ips, workload, self.endpoints_of(name)))
+        return states
+
+    def endpoints_of(self, service: str) -> list[ServiceEndpoint]:
+        """Return each port of each running instance of a service."""
+        ports = {port for entry in self._profile.entries.values() for port in entry.services.get(service, ()) if port}
+        return [ServiceEndpoint(service, port, pod.ip, port) for pod in self._instances(service) for port in ports]
+
+    def pods_behind(self, service: str) -> set[str]:
+        """Return the names of a service's running instances."""
+        return {pod.name for pod in self._instances(service)}
+
+    def services_of(self, part: str) -> list[str]:
+        """Return a workload's services."""
+        return list(self._profile.entry(part).services)
+
+    def _instances(self, service: str) -> list[Pod]:
+        workloads = [name for name, entry in self._profile.entries.items() if service in entry.services]
+        pods = self._parts.pods(workloads[0]) if workloads else []
+        return [pod for pod in pods if pod.ip and service in pod.other_hosts]
 
 
 def is_proxy(service: Json, backends: Mapping[str, str], members: Sequence[Pod]) -> bool:

@@ -40,6 +40,7 @@ class Probes:
     pod_names: dict[str, str] = field(default_factory=dict)  # address -> name, of each store member seen so far
     ceiling: RateCeiling = field(default_factory=RateCeiling)  # the last one that the observer has accepted
     final_journal: Journal | None = None  # set when the main run has stopped
+    stop_timeout_s: float = _STOP_TIMEOUT_S
     abandoned: bool = False  # whether the observer was lost before its journal was read to the end
 
     @property
@@ -128,7 +129,7 @@ class Probes:
     def stop(self) -> Journal:
         """Stop the traffic on every reachable observer, and return the complete request log of the main one."""
         if self.final_journal is None:
-            self.final_journal = self.main_run.stop(_STOP_TIMEOUT_S)
+            self.final_journal = self.main_run.stop(self.stop_timeout_s)
         self._stop_extra_runs()
         return self.final_journal
 

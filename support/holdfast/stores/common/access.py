@@ -149,9 +149,11 @@ class Access:
         the pods did respond on another one.
         """
         if state == "cut":
-            return _Obstacle("closes the connection", f"{self.plain} {_MESH_REMEDY}".strip())
+            mesh_remedy = "" if self.workload.entry.is_compose_service else _MESH_REMEDY
+            return _Obstacle("closes the connection", f"{self.plain} {mesh_remedy}".strip())
         if state == "dropped" and (all_failed or self._node_responds(pod.node)):
-            return _Obstacle(f"cannot be reached from the namespace {NAMESPACE}", self._policy_remedy(pod))
+            source = "the observer" if self.workload.entry.is_compose_service else f"the namespace {NAMESPACE}"
+            return _Obstacle(f"cannot be reached from {source}", self._policy_remedy(pod))
         # Some CNI plugins reject what a policy forbids, which looks like a port without a listener.
         if (
             state == "refused"
@@ -183,17 +185,8 @@ class Access:
 
         That is plausible if its container has a readiness probe, or does not list this port among its ports.
         """
-        containers: list[Json] = []
-        for body in self.workload.system.parts.pod_objects(self.workload.name):
-            if body["metadata"]["name"] == pod.name:
-                containers.extend(body["spec"].get("containers", []))
-        named = [container for container in containers if container["name"] == self.workload.entry.container]
-        declared_ports: set[int] = set()
-        for container in named or containers:
-            if "readinessProbe" in container:
-                return True
-            declared_ports.update(port["containerPort"] for port in container.get("ports", []))
-        return bool(declared_ports) and self.port not in declared_ports
+        spec = self.workload.system.parts.specs(self.workload.name).get(pod.name)
+        return bool(spec and (spec.has_readiness_check or (spec.ports and self.port not in spec.ports)))
 
     def _isolating_policies(self, pod: Pod) -> list[Json]:
         """Return the NetworkPolicies that isolate the pod."""
@@ -201,6 +194,8 @@ class Access:
 
     def _policy_remedy(self, pod: Pod) -> str:
         """Return advice on allowing holdfast's traffic to the pod through its NetworkPolicy or firewall."""
+        if self.workload.system.platform.why_not_kubernetes:
+            return "Check that it listens on all addresses, and that no firewall blocks other containers."
         ports = [self.port, *self.ports]
         isolating = self._isolating_policies(pod)
         if not isolating:
@@ -215,6 +210,8 @@ class Access:
 
 def list_network_policies(system: InstallationView) -> list[Json]:
     """Return the NetworkPolicies of the installation's namespace, or none if holdfast may not list them."""
+    if system.platform.why_not_kubernetes:
+        return []
     try:
         return system.cluster.list("networkpolicies", system.namespace)
     except ApiError:

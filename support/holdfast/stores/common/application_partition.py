@@ -30,7 +30,7 @@ def cut_off_application(
     incident, system = prepare_failover(world, noun), world.installation
     application, store = system.the(Workload, system.application), system.store(noun)
     pods, members = application.ready_pods(), store.ready_pods()
-    if not why_no_agent(system.profile):
+    if not system.platform.faults.network.why_unavailable(system.profile):
         partition = disturbances.cut_off(store.name, seconds)(application, pods)
         return incident.inject(partition, incident.budget("takeover"))
     if store.system.namespace != system.namespace:  # the NetworkPolicies there are another team's

@@ -24,12 +24,11 @@ from holdfast.discovery.workload import DiscoveredComponent
 from holdfast.findings import rules
 from holdfast.findings.finding import Finding, Rule, Stops, as_findings
 from holdfast.findings.guesses import is_guess
-from holdfast.kube import ApiError, Json
-from holdfast.kube.workloads import is_on_claim, mounts_only_ephemeral
-from holdfast.observer import presence
+from holdfast.kube import ApiError
 from holdfast.observer.clients.sql import SqlError
 from holdfast.observer.plan import MAX_PROBE_RUN_S, ProbePlan, ProbeSpec
 from holdfast.observer.writer_limits import limit_writers
+from holdfast.platforms.instances import InstanceSpec, Storage
 from holdfast.profiles.stores import CACHE, DATABASE, KINDS, QUEUE
 from holdfast.scenario.guards.safety import MEMBER_QUERY_TIMEOUT_S, require_free_space, require_test_data_allowed
 from holdfast.scenario.incident import Incident
@@ -177,8 +176,8 @@ class BaseStore(StoreWorkload, ABC):
             require_free_space(self)
 
     def other_live_runs(self) -> set[str]:
-        """Return the ids of the other runs of holdfast that are active in the cluster, and may write to this store."""
-        return {entry.run for entry in presence.entries(self.system.cluster) if entry.alive} - {self.system.run}
+        """Return the ids of the other runs of holdfast that are active, and may write to this store."""
+        return self.system.left_data.other_live_runs()
 
     # Findings.
 
@@ -246,7 +245,9 @@ class BaseStore(StoreWorkload, ABC):
 
     @cached_property
     def namespace_objects(self) -> namespace.Namespace:
-        """The objects in the store's namespace, read on first use."""
+        """The Kubernetes objects in the store's namespace, read on first use. Another platform has none."""
+        if self.system.platform.why_not_kubernetes:
+            return namespace.Namespace(self.system.namespace, {})
         kinds = [kind for kind in KINDS if self.system.profile.section(kind)]
         return namespace.read_stores(self.system.cluster, self.system.namespace, kinds)
 
@@ -308,11 +309,10 @@ class BaseStore(StoreWorkload, ABC):
         folders = self._known_data_folders(pods[0])
         selected = {pod.name for pod in among}
         ephemeral = []
-        for body in self.system.parts.pod_objects(self.name):
-            name = body["metadata"]["name"]
+        for name, spec in self.system.parts.specs(self.name).items():
             if selected and name not in selected:
                 continue
-            if not _data_outlives_pod(body, self.entry.container, folders):
+            if not _data_outlives_pod(spec, folders):
                 ephemeral.append(name)
         if not ephemeral:
             return []
@@ -325,7 +325,7 @@ class BaseStore(StoreWorkload, ABC):
         if not folders and self.entry.volume:
             folders = [self.entry.volume.path]
         containers = [self.place(pod) for pod in pods]
-        return disk_space.find_full_volumes(self.system.cluster, containers, folders, self.disk_needed)
+        return disk_space.find_full_volumes(self.system.platform, containers, folders, self.disk_needed)
 
     def _initial_space_shortages(self) -> Sequence[Complaint]:
         """Return the storage shortages as they were at the first call, before holdfast wrote any test data."""
@@ -410,11 +410,11 @@ def unmeasured_endpoints(store: BaseStore) -> list[Finding]:
         return []
 
 
-def _data_outlives_pod(body: Json, container: str, folders: Sequence[str]) -> bool:
+def _data_outlives_pod(spec: InstanceSpec, folders: Sequence[str]) -> bool:
     """Return whether the pod keeps these data folders on persistent volumes."""
     if not folders:  # the member does not report its folders, so any persistent volume counts
-        return not mounts_only_ephemeral(body, container)
-    return all(is_on_claim(body, container, folder) for folder in folders)
+        return spec.outlasts()
+    return all(spec.storage_of(folder) is Storage.PERSISTENT for folder in folders)
 
 
 def _failover_blockers(store: BaseStore) -> Sequence[Complaint]:

@@ -2,14 +2,12 @@
 
 from __future__ import annotations
 
-import base64
 from collections.abc import Iterable, Mapping
 
 from holdfast.base.errors import Unknown
 from holdfast.base.explanation import Explanation
 from holdfast.facts.redaction import REDACTOR
-from holdfast.kube import Json, NotFound
-from holdfast.kube.locality import is_in_cluster
+from holdfast.kube import Json
 from holdfast.profiles.external import External
 from holdfast.profiles.tls import ClientTls
 from holdfast.scenario.platform.workloads import InstallationView, Workload
@@ -19,7 +17,7 @@ _VARIABLE_PREFIX = "env:"
 
 def password_of(workload: Workload, place: str) -> str:
     """Read a password from `<secret>/<key>` or the container's `env:<VARIABLE>`. Raise Unknown if it is missing."""
-    if not place.startswith(_VARIABLE_PREFIX):
+    if not (place.startswith(_VARIABLE_PREFIX) and workload.entry.has_pods):
         return workload.system.secret(place)
     password = _environment_of(workload).get(place.removeprefix(_VARIABLE_PREFIX))
     if password is None:
@@ -32,13 +30,7 @@ def password_of(workload: Workload, place: str) -> str:
 
 def read_unmasked_secret(workload: Workload, place: str) -> str:
     """Read the name of a user or a database from `<secret>/<key>`. It is not masked, because messages need it."""
-    system = workload.system
-    secret, _, key = place.partition("/")
-    try:
-        encoded = system.cluster.get("secrets", secret, system.namespace)["data"][key]
-    except (NotFound, KeyError):
-        return system.secret(place)  # raises an error that names what is missing
-    return base64.b64decode(encoded).decode()
+    return workload.system.platform.secret(workload.system.namespace, place)
 
 
 def tls_of(workload: Workload, tls: ClientTls | None) -> Mapping[str, str] | None:
@@ -70,11 +62,13 @@ def require_hosts_in_cluster(workload: Workload, tls: ClientTls | None, hosts: I
     pod_ips = {pod.ip for pod in workload.pods()}
 
     def is_inside(host: str) -> bool:
-        return host in pod_ips or is_in_cluster(system.cluster, host, [system.namespace], system.observer.ask_dns)
+        if system.platform.why_not_kubernetes:
+            return host in pod_ips or any(host in pod.other_hosts for pod in workload.pods())
+        return host in pod_ips or system.platform.is_internal(host, [system.namespace], system.observer.ask_dns)
 
     for host in hosts:
         if not (is_inside(host) or all(map(is_inside, system.observer.ask_dns(host)))):
-            headline = f"{workload.name} advertises {host}, which is outside the cluster, so no password was sent there"
+            headline = f"{workload.name} advertises {host}, which is outside the system, so no password was sent there"
             remedy = (
                 "Use a port that advertises the names of its pods. To send the password to that host, "
                 "set `tls: {verify: false}`, or `tls: false` if it has no TLS."
@@ -95,12 +89,15 @@ def _sends_credentials_outside(workload: Workload) -> bool:
     has_no_password = getattr(entry, "password", None) == "" or getattr(account, "secret", None) == ""
     if has_no_password:
         return False
-    return not is_in_cluster(system.cluster, external.host, [system.namespace], system.observer.ask_dns)
+    return not system.platform.is_internal(external.host, [system.namespace], system.observer.ask_dns)
 
 
 def _environment_of(workload: Workload) -> dict[str, str]:
     """Return the variables of the server's container in the workload's first pod."""
-    pods = workload.system.parts.pod_objects(workload.name)
+    system = workload.system
+    if system.platform.why_not_kubernetes:
+        return dict(system.platform.settings(system.namespace, workload.entry.name))
+    pods = system.parts.pod_objects(workload.name)
     if pods:
         for container in pods[0]["spec"]["containers"]:
             if container["name"] == workload.entry.container:

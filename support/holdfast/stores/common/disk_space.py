@@ -10,19 +10,19 @@ from holdfast.discovery.namespace import call_concurrently
 from holdfast.faults.processes import ContainerRef
 from holdfast.findings import rules
 from holdfast.findings.finding import Finding
-from holdfast.kube import Cluster
+from holdfast.platforms.base import Platform
 
 _DF_ROW = re.compile(r"(?m) (\d+) +\d+ +(-?\d+) +\d+% +(/.*)$")  # size, used, available, percentage, mount point
 
 
 def find_full_volumes(
-    cluster: Cluster, places: Sequence[ContainerRef], folders: Sequence[str], needed: int
+    platform: Platform, places: Sequence[ContainerRef], folders: Sequence[str], needed: int
 ) -> list[Finding]:
     """Return a finding for each volume that holds one of these folders and has fewer than `needed` bytes free."""
     if not folders:
         return []
     results = call_concurrently(
-        {container.pod: partial(_free_bytes, cluster, container, folders) for container in places}
+        {container.pod: partial(_free_bytes, platform, container, folders) for container in places}
     )
     findings: list[Finding] = []
     for pod, free_by_mount in results.items():
@@ -32,9 +32,9 @@ def find_full_volumes(
     return findings
 
 
-def _free_bytes(cluster: Cluster, target: ContainerRef, folders: Sequence[str]) -> dict[str, int]:
+def _free_bytes(platform: Platform, target: ContainerRef, folders: Sequence[str]) -> dict[str, int]:
     """Return the free bytes by mount point."""
-    result = cluster.exec(target.namespace, target.pod, ["df", "-Pk", *folders], container=target.container)
+    result = platform.exec(target.namespace, target.pod, ["df", "-Pk", *folders], container=target.container)
     free_by_mount = {}
     for size_kib, available_kib, mount in _DF_ROW.findall(result.stdout):
         if int(size_kib):  # a file system that keeps no count, like some FUSE drivers, reports a size of 0

@@ -13,13 +13,11 @@ from enum import StrEnum
 from holdfast.base.errors import Skipped, Unknown
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.faults import means
-from holdfast.faults.base import Fault
+from holdfast.faults.base import AwaitsMoment, Fault
 from holdfast.faults.means import Means
-from holdfast.faults.node_agent.effects import ContainersFrozen, PodsCutOff
 from holdfast.faults.nodes import NodeFailure
-from holdfast.faults.pods import PodsDeleted
-from holdfast.faults.processes import ProcessesFrozen
 from holdfast.observer.placement import CONTROL_PLANE
+from holdfast.platforms.faults import DropsPackets
 from holdfast.profiles.stores import CACHE, DATABASE, StoreSection, member_of
 from holdfast.scenario.incident import Incident, inject
 from holdfast.scenario.injection import disturbances
@@ -31,6 +29,7 @@ from holdfast.scenario.injection.victim import (
     POD_LOSSES,
     RESTARTED,
     SHUT_DOWN,
+    STOPPED,
     Victim,
     VictimAction,
     incident_action,
@@ -108,7 +107,7 @@ def _primary_victim(noun: str) -> Victim:
     }
     if noun != CACHE:
         one_off_faults["hands over to a replica"] = action(means.SWITCHOVER, request_switchover)
-    timed_faults = {HANGS: action(means.FREEZE, freeze, Whom.PRIMARY)}
+    timed_faults = {HANGS: action(means.FREEZE, freeze, Whom.PRIMARY), STOPPED: action(means.HOLD_DOWN, stop_primary)}
     return Victim(
         f"the primary {member_of(noun)}", one_off_faults, timed_faults, aim=action(means.DROP, disturb_primary)
     )
@@ -193,7 +192,8 @@ def _single_member_victim(noun: str) -> Victim:
         lose=run(lose_only_member, noun),
         hang=run(freeze_only_member, noun),
     )
-    return replace(victim, why_not_in_store=_why_not_single)
+    stop = run(stop_only_member, noun).hitting(_declare_store_fault(noun, means.HOLD_DOWN, Whom.ONE))
+    return replace(victim, timed_faults={**victim.timed_faults, STOPPED: stop}, why_not_in_store=_why_not_single)
 
 
 def _why_no_replica(name: str, entry: StoreSection, fault_text: str) -> str:
@@ -364,7 +364,7 @@ def restart_all_members(world: World, noun: str) -> None:
     store = find_any_store(world.installation, noun)
     fault_injector = injector(world)
     members = store.ready_pods()
-    fault = PodsDeleted(store.system.namespace, [pod.name for pod in members])
+    fault = store.system.platform.faults.lose_all([store.fault_target(members)], PodLoss.SHUTDOWN)
     traffic = world.find_traffic()
     if traffic and not traffic.running_probes.stopped and not fault_injector.has_injected:
         inject(world, fault, members, alongside=True)
@@ -372,6 +372,27 @@ def restart_all_members(world: World, noun: str) -> None:
         fault_injector.inject(fault, [], members, alongside=True)
     fault_injector.end_all()
     store.await_rejoin(world, FULL_RECOVERY_S)
+
+
+# Stopped members. They shut down in good order, and stay down for a time.
+
+
+def stop_primary(world: World, noun: str, seconds: float) -> Failover:
+    """Keep the primary down, so that a replica must take over. After a crash it may simply come back."""
+    incident = prepare_failover(world, noun)
+    incident.shows_late = bool(incident.store.entry.failover)  # so it does not end early without a takeover
+    return incident.inject(_hold_down(incident.store, incident.primary, seconds), incident.budget("takeover"))
+
+
+def stop_only_member(world: World, noun: str, seconds: float) -> None:
+    """Keep a single server down. Raise Unknown unless exactly one member is ready."""
+    store = find_any_store(world.installation, noun)
+    member = _only_member(store)
+    inject(world, _hold_down(store, member, seconds), [member])
+
+
+def _hold_down(store: BaseStore, member: Pod, seconds: float) -> Fault:
+    return store.system.platform.faults.hold_down(store.fault_target([member]), seconds)
 
 
 # Frozen members. Their processes stop, and later resume as if nothing had happened.
@@ -386,11 +407,7 @@ def freeze(world: World, noun: str, whom: Whom, seconds: float) -> Failover:
     if not pods:
         raise Unknown(f"the {noun} has no replica: {incident.before}")
     fault = store.freeze_fault(pods, seconds)
-    if (
-        whom is Whom.PRIMARY
-        and isinstance(fault, ProcessesFrozen | ContainersFrozen)
-        and isinstance(store, AwaitsWorstMoment)
-    ):
+    if whom is Whom.PRIMARY and isinstance(fault, AwaitsMoment) and isinstance(store, AwaitsWorstMoment):
         fault.timing = store.await_worst_moment
     return incident.inject(fault, incident.budget("takeover"), pods)
 
@@ -447,7 +464,7 @@ def disturb_primary(world: World, noun: str, make: disturbances.FaultFactory) ->
     incident = prepare_failover(world, noun)
     incident.missing = _MISSING_AFTER_NETWORK_FAULT
     fault = make(incident.store, [incident.primary])
-    is_isolated = isinstance(fault, PodsCutOff) and fault.isolating
+    is_isolated = isinstance(fault, DropsPackets) and fault.isolating
     budget = incident.budget("takeover") if is_isolated else recovery_budget.NOT_DERIVED
     return incident.inject(fault, budget)
 

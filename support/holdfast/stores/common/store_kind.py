@@ -12,6 +12,7 @@ from typing import cast
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.plugins import Plugins
 from holdfast.discovery import namespace, workload
+from holdfast.discovery.compose.services import DeclaredService
 from holdfast.kube import Cluster
 from holdfast.profiles import Profile, stores
 from holdfast.profiles.section import Section
@@ -55,6 +56,8 @@ class Kind:
     outside: type[OutsideStore] | None = None  # for an entry with `external`; its section must set `outside_keys`
     # For the entries without a leader, where `has_leader` is a property of the section; `store` is for the others.
     leaderless: type[BaseStore] | None = None
+    # For `holdfast init --compose`: the profile's entries for the services of a Compose project.
+    discover_services: Callable[[Sequence[DeclaredService]], Iterable[workload.DiscoveredComponent]] = lambda _: ()
 
     def __post_init__(self) -> None:
         """Raise Refusal if the plugin's classes are inconsistent, which would otherwise fail during a fault."""

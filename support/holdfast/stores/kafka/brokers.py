@@ -121,7 +121,6 @@ class Brokers:
         Raise Unknown if no address would still work after the pods are replaced.
         """
         view = self.fetch_view([])
-        namespace = self._store.system.namespace
         brokers = list(view.brokers.values())
         pod_names = {pod.name for pod in view.pods}
         pod_ips = {pod.ip for pod in view.pods}
@@ -137,14 +136,15 @@ class Brokers:
             labels = host.split(".")
             # <Service> and <pod>.<Service> resolve only in their own namespace.
             if ":" not in host and (len(labels) == 1 or (len(labels) == 2 and labels[0] in pod_names)):
-                suffixes[host] = f".{namespace}"
+                resolvable = self._store.host_of(host)
+                suffixes[host] = resolvable.removeprefix(host) if resolvable.startswith(f"{host}.") else ""
             if self._entry.password:
                 require_hosts_in_cluster(self._store, self._entry.tls, [host + suffixes.get(host, "")])
             if len(view.pods) == 1 and not pod_for_advertised_host(host, view.pods):
                 self._require_reachable(host, suffixes.get(host, ""), port)
         if self._entry.services:
             name, ports = next(iter(self._entry.services.items()))
-            brokers.append((f"{name}.{namespace}", self._entry.port if self._entry.port in ports else min(ports)))
+            brokers.append((self._store.host_of(name), self._entry.port if self._entry.port in ports else min(ports)))
         return {"brokers": brokers, "suffixes": suffixes}
 
     def _require_reachable(self, host: str, suffix: str, port: int) -> None:

@@ -21,7 +21,7 @@ from holdfast.plugin.discovery import rules as general
 from holdfast.stores.kafka import rules
 
 _PORT = 9092
-_PROGRAM = re.compile(r"^(cp-kafka|cp-server|kafka(-native)?)\s|\skafka$")  # the image's name, or the container's
+PROGRAM = re.compile(r"^(cp-kafka|cp-server|kafka(-native)?)\s|\skafka$")  # the image's name, or the container's
 _STRIMZI_CLUSTER_LABEL = "strimzi.io/cluster"
 _MECHANISMS = ("PLAIN", "SCRAM-SHA-512", "SCRAM-SHA-256")
 
@@ -128,7 +128,7 @@ def find_node_pool(workload: DeclaredWorkload) -> _NodePool | None:
     Connect, MirrorMaker and the command-line tools use the same image, but have neither roles nor Kafka's port.
     """
     for container in workload.containers:
-        if not _PROGRAM.search(program_of(container)):
+        if not PROGRAM.search(program_of(container)):
             continue
         pool = _NodePool(workload, container)
         ports = [port["containerPort"] for port in container.get("ports", [])]

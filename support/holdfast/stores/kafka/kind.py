@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from holdfast.plugin.store import Kind, Workload
+from holdfast.stores.kafka.compose import discover_services
 from holdfast.stores.kafka.discovery import discover, find_node_pool
 from holdfast.stores.kafka.section import ControllersSection, KafkaSection
 from holdfast.stores.kafka.store import Kafka
@@ -13,6 +14,7 @@ KIND = Kind(
     Kafka,
     find_node_pool,
     discover,
+    discover_services=discover_services,
     requires=("kafka-python>=3,<3.1",),
     companions={ControllersSection: Workload},
 )

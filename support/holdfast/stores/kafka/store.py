@@ -49,7 +49,6 @@ from holdfast.plugin.store import (
     budget,
     eventually,
     explanation_of,
-    mounts_only_ephemeral,
     new_ledger,
     row_of_note,
     start_consumer,
@@ -118,10 +117,9 @@ class Kafka(
     def ephemeral_data_risks(self, among: Sequence[Pod] = ()) -> list[str]:
         """Report the brokers without a persistent volume, and also dedicated controllers, which hold all metadata."""
         ephemeral_controllers: list[str] = []
-        for name, controllers in self.entry.companions(self.name).items():
-            for pod in self.system.parts.pod_objects(name):
-                if mounts_only_ephemeral(pod, controllers.container):
-                    ephemeral_controllers.append(pod["metadata"]["name"])
+        for name in self.entry.companions(self.name):
+            specs = self.system.parts.specs(name)
+            ephemeral_controllers.extend(pod for pod, spec in specs.items() if not spec.outlasts())
         risks = list(super().ephemeral_data_risks(among))
         if ephemeral_controllers:
             names = ", ".join(sorted(ephemeral_controllers))

@@ -27,7 +27,7 @@ def pod_for_advertised_host(host: str, pods: Sequence[Pod]) -> Pod | None:
     The host may be the pod's IP address, its name, or the name of a workload that has only this pod.
     """
     label = host.partition(".")[0]
-    matches = [pod for pod in pods if host == pod.ip or label == pod.name]
+    matches = [pod for pod in pods if host == pod.ip or label == pod.name or host in pod.other_hosts]
     matches = matches or [pod for pod in pods if pod.name.startswith(f"{label}-")]
     return matches[0] if len(matches) == 1 else None
 

@@ -21,15 +21,15 @@ from holdfast.plugin.discovery import (
 from holdfast.stores.mongodb import rules
 
 _PORT = 27017
-_SERVER_IMAGES = re.compile(r"^(mongo(db)?(-sharded)?|mongodb-(community|enterprise)-server|percona-server-mongodb)\s")
-_SHARDED = re.compile(r"\A\S* mongos\b|\A\S*-sharded |--(shardsvr|configsvr|configdb)\b|^MONGODB_SHARDING_MODE=", re.M)
+SERVER_IMAGES = re.compile(r"^(mongo(db)?(-sharded)?|mongodb-(community|enterprise)-server|percona-server-mongodb)\s")
+SHARDED = re.compile(r"\A\S* mongos\b|\A\S*-sharded |--(shardsvr|configsvr|configdb)\b|^MONGODB_SHARDING_MODE=", re.M)
 _ARBITER = re.compile(r"-arb(iter)?$")  # of a workload's name, or its container's
 _NEVER_PRIMARY = re.compile(r"-(hidden|nv)$")  # workloads of hidden or non-voting members
 _TLS = re.compile(r"(tlsMode[ =]|^\s*mode:\s*)[\"']?requireTLS|sslMode[ =]requireSSL", re.M)
 _AUTH = re.compile(r"--(auth|keyFile)\b|authorization:\s*[\"']?enabled")
 _URI = re.compile(r"mongodb(?:\+srv)?://(?:\S*@)?([^\s/?]+)/?[^\s?]*\??([^\s\"']*)")
 # The variables of the user and the password: the official image, Bitnami's, Percona's operator.
-_ADMIN_VARIABLES = (
+ADMIN_VARIABLES = (
     ("MONGO_INITDB_ROOT_USERNAME", "MONGO_INITDB_ROOT_PASSWORD"),
     ("MONGODB_ROOT_USER", "MONGODB_ROOT_PASSWORD"),
     ("MONGODB_DATABASE_ADMIN_USER", "MONGODB_DATABASE_ADMIN_PASSWORD"),
@@ -41,7 +41,7 @@ def find_mongodb_container(workload: DeclaredWorkload) -> Json | None:
     """Return the spec of the workload's container that runs MongoDB, or None if it has none."""
     # MongoDB's own operator declares no port, and lists its agent's container first.
     mongod = next((container for container in workload.containers if container["name"] == "mongod"), None)
-    server = mongod or workload.server(_PORT, _SERVER_IMAGES)
+    server = mongod or workload.server(_PORT, SERVER_IMAGES)
     return server if server and "mongo" in program_of(server) else None  # other databases speak its protocol, too
 
 
@@ -56,7 +56,7 @@ def discover_databases(_: Namespace, workloads: Sequence[DeclaredWorkload]) -> I
         server = find_mongodb_container(workload)
         if not server:
             continue
-        if _SHARDED.search(workload.text(server)):
+        if SHARDED.search(workload.text(server)):
             description = "a part of a sharded MongoDB, which holdfast does not test"
             yield DiscoveredComponent("", workload.name, description, {}, covers=[workload])
             continue
@@ -152,7 +152,7 @@ def _propose_account(workload: DeclaredWorkload, server: Json) -> tuple[dict[str
     Both are empty if nothing suggests that the servers require a login.
     """
     sources = workload.sources(server)
-    for user, password in _ADMIN_VARIABLES:
+    for user, password in ADMIN_VARIABLES:
         if secret := workload.password(server, [password])[0]:
             user_secret = sources.secrets.get(user)
             name = {"user_from": user_secret} if user_secret else {"user": sources.settings.get(user) or "root"}

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from holdfast.plugin.store import Kind, Workload
+from holdfast.stores.mongodb.compose import discover_services
 from holdfast.stores.mongodb.discovery import discover_databases, find_mongodb_container
 from holdfast.stores.mongodb.section import ArbiterSection, MongoSection
 from holdfast.stores.mongodb.store import MongoDB
@@ -12,6 +13,7 @@ KIND = Kind(
     MongoSection,
     MongoDB,
     companions={ArbiterSection: Workload},
+    discover_services=discover_services,
     requires=["pymongo>=4.13,<5"],
     runs=find_mongodb_container,
     discover=discover_databases,

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import re
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from urllib.parse import urlsplit
 
 from holdfast.plugin.faults import Fault
@@ -354,13 +354,12 @@ class MongoDB(
 
         The members of a replica set are reached by the host names that the set advertises.
         """
-        namespace = self.system.namespace
         if service := self.entry.client_service:
-            return {primary.pod.name: with_port(f"{service}.{namespace}", self.entry.service_port)}
+            return {primary.pod.name: with_port(self.host_of(service), self.entry.service_port)}
         if not self.entry.failover:
             return {primary.pod.name: self.members.address(primary.pod)}
         pods = [*(member.pod.name for member in view.members), *view.errors_by_pod]
-        addresses = {host: qualify_host(host, pods, namespace) for host in primary.hello.get("hosts", ())}
+        addresses = {host: qualify_host(host, pods, self.host_of) for host in primary.hello.get("hosts", ())}
         if self.entry.account:
             hosts = [urlsplit(f"//{address}").hostname or "" for address in addresses.values()]
             require_hosts_in_cluster(self, self.entry.tls, hosts)
@@ -416,7 +415,7 @@ class MongoDB(
         return reply
 
 
-def qualify_host(host: str, pods: Sequence[str], namespace: str) -> str:
+def qualify_host(host: str, pods: Sequence[str], host_of: Callable[[str], str]) -> str:
     """Add the namespace to "<host>:<port>" if the host is `<Service>` or `<pod>.<Service>`.
 
     Such short names resolve only in their own namespace.
@@ -424,4 +423,4 @@ def qualify_host(host: str, pods: Sequence[str], namespace: str) -> str:
     name, _, port = host.rpartition(":")
     first, *rest = name.split(".")
     is_short = (not rest and name != "localhost" and ":" not in name) or (len(rest) == 1 and first in pods)
-    return f"{name}.{namespace}:{port}" if is_short else host
+    return f"{host_of(name)}:{port}" if is_short else host

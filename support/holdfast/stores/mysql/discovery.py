@@ -30,7 +30,7 @@ from holdfast.stores.mysql.operators import recovery_switch
 
 _PORT = 3306
 _GALERA_PORT = 4567
-_SERVER_IMAGES = re.compile(r"^(mysql(-server)?|mariadb(-galera)?|percona(-server|-xtradb-cluster)?)\s")
+SERVER_IMAGES = re.compile(r"^(mysql(-server)?|mariadb(-galera)?|percona(-server|-xtradb-cluster)?)\s")
 _FAMILY = re.compile(r"^(?!.*(maxscale|router)).*(mysql|maria|percona|galera)")  # others speak its protocol, too
 _PROXIES = re.compile(r"haproxy|proxysql|maxscale|(mysql|community)-router")
 _GALERA = re.compile(r"(?im)^\s*wsrep[_-]on\s*=\s*(on|1)\b|--wsrep[_-]on\b(?!=(off|0))|gcomm://\w")
@@ -43,7 +43,7 @@ _ACCOUNT_NEEDED = "create an account and its Secret, because holdfast rejects ro
 
 def find_mysql_container(workload: DeclaredWorkload) -> Json | None:
     """Return the spec of the workload's container that runs MySQL or MariaDB, or None if it has none."""
-    server = workload.server(_PORT, _SERVER_IMAGES)
+    server = workload.server(_PORT, SERVER_IMAGES)
     return server if server and _FAMILY.search(program_of(server)) else None
 
 

@@ -130,7 +130,7 @@ class InClusterMysql(
 
     def _restart_risks(self, member: MysqlMember, promises: Sequence[str]) -> Iterable[Complaint]:
         """Report settings that are safe now, but that a restart of this member would undo."""
-        for pod in self.system.parts.pod_objects(self.name):
+        for pod in [] if self.entry.is_compose_service else self.system.parts.pod_objects(self.name):
             if pod["metadata"]["name"] == member.name:
                 configured = configured_value(self.namespace_objects, pod, "sync_binlog")
                 yield from rules.detect_binlog_after_restart(member, configured, promises)
@@ -167,7 +167,7 @@ class InClusterMysql(
 
     def _endpoint_host(self, endpoint: WriteEndpoint) -> str:
         """Return the endpoint's DNS name, qualified with the namespace."""
-        return f"{endpoint.name}.{self.system.namespace}"
+        return self.host_of(endpoint.name)
 
     def write(self) -> Traffic:
         """Create the test table, wait until every member has it, and start inserting rows through each endpoint."""

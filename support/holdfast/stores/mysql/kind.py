@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from holdfast.plugin.store import Kind
+from holdfast.stores.mysql.compose import discover_services
 from holdfast.stores.mysql.discovery import discover_databases, find_mysql_container
 from holdfast.stores.mysql.external import ExternalMysql
 from holdfast.stores.mysql.section import MysqlSection
@@ -16,5 +17,6 @@ KIND = Kind(
     outside=ExternalMysql,
     runs=find_mysql_container,
     discover=discover_databases,
+    discover_services=discover_services,
     requires=("pymysql>=1.1.1,<1.3",),
 )

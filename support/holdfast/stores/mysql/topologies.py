@@ -190,7 +190,7 @@ class Galera(InClusterMysql, ExplainsDowntime, GuardsOutage, NeedsBootstrap, Rep
     def demand_restartable(self) -> None:
         """Raise Skipped if the profile relies on an operator whose automatic recovery is off."""
         recovered_by = self.entry.recovered_by
-        if not recovered_by:
+        if not recovered_by or self.entry.is_compose_service:  # Compose has no operators
             return
         for workload in self.system.parts.objects(self.name):
             switch = recovery_switch(self.system.cluster, self.system.namespace, workload)

@@ -11,7 +11,6 @@ from typing import Any, cast
 from hamcrest import not_
 
 from holdfast.plugin.faults import Fault, Processes
-from holdfast.plugin.kube import mount_containing
 from holdfast.plugin.store import (
     MEMBER_QUERY_TIMEOUT_S,
     SYSTEM_CLOCK,
@@ -117,7 +116,7 @@ class Postgres(
 
     def address_of(self, endpoint: WriteEndpoint) -> str:
         """Return the endpoint as the observer resolves it, with its port if that differs from the members'."""
-        hosts = ",".join(f"{host.name}.{self.system.namespace}" for host in endpoint.hosts)
+        hosts = ",".join(self.host_of(host.name) for host in endpoint.hosts)
         return hosts if endpoint.port == self.entry.port else f"{hosts}:{endpoint.port}"
 
     def health_check_error(self, ip: str, within: float, port: int = 0) -> str:
@@ -225,8 +224,7 @@ class Postgres(
     def _lacks_data_volume(self, pod: Pod) -> bool:
         """Return whether the pod's data is on no volume, not even an emptyDir, so that a container crash loses it."""
         folder = self.main_data_folder(pod)
-        body = self.system.cluster.get("pods", pod.name, self.system.namespace)
-        return bool(folder) and mount_containing(body, self.entry.container, folder) is None
+        return bool(folder) and self.spec_of(pod).mount_of(folder) is None
 
     def require_access(self) -> None:
         """Raise AccessDenied if holdfast cannot connect or log in to a member."""
@@ -339,12 +337,7 @@ class Postgres(
 
         pg_settings hides the path from an account without pg_monitor, and logs no error. PGDATA is the fallback.
         """
-        body = self.system.cluster.get("pods", pod.name, self.system.namespace)
-        variables = []
-        for container in body["spec"]["containers"]:
-            if container["name"] == self.entry.container:
-                variables.extend(container.get("env", []))
-        folder = next((variable.get("value") for variable in variables if variable["name"] == "PGDATA"), "")
+        folder = self.spec_of(pod).variables.get("PGDATA", "")
         with contextlib.suppress(SqlError, Unknown):
             folder = self.sql.value(pod.ip, "SELECT setting FROM pg_settings WHERE name = 'data_directory'")
         return [folder, f"{folder}/pg_wal"] if folder and "$" not in folder else []

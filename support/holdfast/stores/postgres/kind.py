@@ -35,6 +35,7 @@ from holdfast.stores.postgres import (
     writer,
 )
 from holdfast.stores.postgres.cluster import Postgres
+from holdfast.stores.postgres.compose import discover_services
 from holdfast.stores.postgres.external import ExternalPostgres
 from holdfast.stores.postgres.failover import PostgresFailover
 from holdfast.stores.postgres.restore import drill
@@ -126,6 +127,7 @@ KIND = Kind(
     discover=discovery.discover_databases,
     resources=discovery.resources,
     promises="postgres",
+    discover_services=discover_services,
     requires=("psycopg",),
     outside=ExternalPostgres,
     host_variable="POSTGRES_HOST",

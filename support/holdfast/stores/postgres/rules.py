@@ -153,7 +153,7 @@ NO_VOLUME = Rule(
     "postgres-not-on-volume",
     summary="without failover, `PGDATA` is on no PersistentVolumeClaim; in a website's scenario, only if it is on no "
     "volume at all",
-    fix=f"{general.COPY_FIRST} Put `PGDATA` on a PersistentVolumeClaim.",
+    fix=f"{general.COPY_FIRST} Put `PGDATA` on a persistent volume.",
     promises=("PG-111",),
     stops=Stops.PRIMARY,
     chart_values={

@@ -7,7 +7,6 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import Any
 
-from holdfast.plugin.kube import container_limit
 from holdfast.plugin.store import (
     DIRECT,
     MAX_PROBE_RUN_S,
@@ -136,8 +135,7 @@ def write(system: Installation) -> Traffic:
 
 def _has_little_cpu(database: Postgres) -> bool:
     """Return whether any member's CPU limit is too low for the usual rate."""
-    pods = database.system.parts.pod_objects(database.name)
-    return any(0 < container_limit(pod, database.entry.container, "cpu") < _LOW_CPU_LIMIT for pod in pods)
+    return any(0 < spec.cpu_limit < _LOW_CPU_LIMIT for spec in database.system.parts.specs(database.name).values())
 
 
 def start_member_writer(system: Installation, traffic: Traffic, pod: Pod, *, keeps: bool = False) -> None:

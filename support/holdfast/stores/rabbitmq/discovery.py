@@ -20,7 +20,7 @@ _AMQP_PORT = 5672
 _AMQP_TLS_PORT = 5671
 _MANAGEMENT_PORT = 15672
 _MANAGEMENT_TLS_PORT = 15671
-_IMAGE = re.compile(r"^rabbitmq(-server)?\s")
+IMAGE = re.compile(r"^rabbitmq(-server)?\s")
 _OPERATOR_USER_FILE = "/etc/rabbitmq/conf.d/11-default_user.conf"  # its Secret also has `username` and `password`
 _RESTRICTED_USER = "a user that cannot touch your queues: see `holdfast docs stores`"
 _ADMINISTRATOR_COMMENT = f"the administrator; it is safer to create {_RESTRICTED_USER}"
@@ -30,7 +30,7 @@ _OPTIONAL_KEYS_COMMENT = "add `queues: [...]` to check only some, and `persisten
 
 def find_rabbitmq_container(workload: DeclaredWorkload) -> Json | None:
     """Return the spec of the workload's RabbitMQ container, or None. Other AMQP brokers do not count."""
-    server = workload.server(_AMQP_PORT, _IMAGE)
+    server = workload.server(_AMQP_PORT, IMAGE)
     return server if server and "rabbit" in program_of(server) else None
 
 

@@ -260,15 +260,10 @@ class RabbitMq(
         pods_by_node, _, _ = self._servers.fetch_nodes()
         node_names = [name for name, node_pod in pods_by_node.items() if node_pod.uid == pod.uid]
         nodes = self._servers.get(pod, "nodes?columns=name,db_dir")[0] or ()
-        containers = self.system.cluster.get("pods", pod.name, self.system.namespace)["spec"]["containers"]
-        server = next(
-            (container for container in containers if container["name"] == self.entry.container), containers[0]
-        )
-        variables = {variable["name"]: variable.get("value") for variable in server.get("env", [])}
-        mounts = tuple(f"{mount['mountPath'].rstrip('/')}/" for mount in server.get("volumeMounts", []))
+        spec = self.spec_of(pod)
         folders = [node.get("db_dir") for node in nodes if node["name"] in node_names]
-        folders += [variables.get(f"RABBITMQ_MNESIA_{suffix}") for suffix in ("DIR", "BASE")]
-        folders += [folder for folder in _DEFAULT_DATA_FOLDERS if f"{folder}/".startswith(mounts)]
+        folders += [spec.variables.get(f"RABBITMQ_MNESIA_{suffix}") for suffix in ("DIR", "BASE")]
+        folders += [folder for folder in _DEFAULT_DATA_FOLDERS if spec.mount_of(folder) is not None]
         return [folder for folder in folders if folder][:1]
 
     def demand_restartable(self) -> None:
@@ -277,6 +272,8 @@ class RabbitMq(
         This is needed only with `allow.data_loss`, which would otherwise let the outage go ahead.
         """
         if self.entry.recovered_by or not self.system.profile.may_lose_data(self.name):
+            return
+        if self.entry.is_compose_service:  # Docker restarts each container on its own
             return
         if all(body["spec"].get("podManagementPolicy") == "Parallel" for body in self.system.parts.objects(self.name)):
             return
@@ -317,9 +314,7 @@ class RabbitMq(
         self._declare_test_queue(PREFIX + ledger, template)
 
         def publisher_spec(endpoint: WriteEndpoint, name: str, rate: float) -> StoreProbe:
-            return self._probe_spec(
-                name, rate, ledger, host=f"{endpoint.name}.{self.system.namespace}", port=endpoint.port
-            )
+            return self._probe_spec(name, rate, ledger, host=self.host_of(endpoint.name), port=endpoint.port)
 
         writers = EndpointWriters.start(
             self, self.entry.write_endpoints, publisher_spec, ledger=ledger, leading=DIRECT, rate=_WRITES_PER_S
@@ -337,7 +332,7 @@ class RabbitMq(
     def read_beside(self, traffic: Traffic) -> str:
         """Start a consumer of the test queue, and return its probe's name."""
         endpoint = self.entry.write_endpoints[0]
-        host = f"{endpoint.name}.{self.system.namespace}"
+        host = self.host_of(endpoint.name)
         return start_consumer(
             self,
             traffic,
@@ -517,7 +512,7 @@ class RabbitMq(
         ordered_files = sorted(files, key=lambda path: (path.endswith(".config"), "conf.d" in path, path))
         command = ["grep", "-ho", f"^[^#%]*{_PARTITION_HANDLING_PATTERN}", *ordered_files]
         try:
-            result = self.system.cluster.exec(
+            result = self.system.platform.exec(
                 self.system.namespace, pod.name, command, container=self.entry.container or None
             )
         except ApiError:

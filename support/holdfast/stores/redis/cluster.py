@@ -156,7 +156,7 @@ class Redis(RespWorkload, Store, EstimatesTakeover, RemovesTestData):
                 return "", [f"the Service {endpoint.name} also routes to {names}; {remedy}"]
             return selected[0].pod.name if selected else "", []
         try:
-            run_id = self.run_id_at(f"{endpoint.name}.{self.system.namespace}", endpoint.port)
+            run_id = self.run_id_at(self.host_of(endpoint.name), endpoint.port)
         except (ObserverError, RespError) as error:
             if is_cluster_connection_error(error):
                 raise
@@ -323,7 +323,7 @@ class Redis(RespWorkload, Store, EstimatesTakeover, RemovesTestData):
         If their processes cannot be frozen, fall back to CLIENT PAUSE. In Cluster mode, raise Skipped instead, because
         CLIENT PAUSE leaves the cluster bus running.
         """
-        if not self.system.profile.allow.node_agent:
+        if not (self.system.profile.allow.node_agent or self.system.platform.why_not_kubernetes):
             for pod in pods:
                 if reason := why_cannot_freeze(self.system.cluster, self.place(pod), self.processes):
                     if self.entry.cluster:

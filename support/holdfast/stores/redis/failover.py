@@ -143,7 +143,7 @@ def _sentinels_that_logged_switch(incident: Incident) -> list[str]:
     names: list[str] = []
     for pod in redis_of(system).sentinels.ready_pods():
         container = redis_of(system).sentinel.container
-        log = system.cluster.logs(pod.namespace or system.namespace, pod.name, container, since_s=_LOG_WINDOW_S)
+        log = system.platform.logs(pod.namespace or system.namespace, pod.name, container, since_s=_LOG_WINDOW_S)
         if _SWITCH_EVENT in log or not log.strip():
             names.append(pod.name)
     return names

@@ -48,6 +48,7 @@ from holdfast.stores.redis import (
     writer,
 )
 from holdfast.stores.redis.cluster import SERVER_PROCESSES, Redis
+from holdfast.stores.redis.compose import discover_services
 from holdfast.stores.redis.connections import limits_from_info
 from holdfast.stores.redis.external import ExternalRedis
 from holdfast.stores.redis.keys import unused_name
@@ -252,6 +253,7 @@ KIND = Kind(
     runs=discovery.is_redis,
     discover=discovery.discover_redis,
     promises="redis",
+    discover_services=discover_services,
     requires=("redis",),
     companions={SentinelSection: Sentinels},
     needs={

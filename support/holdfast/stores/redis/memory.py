@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 
-from holdfast.plugin.kube import container_limit
 from holdfast.plugin.store import ComplaintMatcher, Finding, Pod, RespError, Unknown, without_complaints
 from holdfast.stores.redis import authentication, rules
 from holdfast.stores.redis.cluster import Redis, parse_info
@@ -42,16 +41,16 @@ class RedisMemory:
 
 def find_memory_shortages(redis: Redis) -> list[Finding]:
     """Report the servers on which holdfast's test keys would reach `maxmemory` or the container's memory limit."""
-    pod_objects = {body["metadata"]["name"]: body for body in redis.system.parts.pod_objects(redis.name)}
+    specs = redis.system.parts.specs(redis.name)
     findings = []
     for pod in redis.holders():
-        if not pod.ready or pod.name not in pod_objects:
+        if not pod.ready or pod.name not in specs:
             continue
         info = _read_info(redis, pod)
         if full_maxmemory := check_maxmemory(memory_from_info(pod.name, info)):
             findings += full_maxmemory
             continue
-        limit = int(container_limit(pod_objects[pod.name], redis.entry.container, "memory"))
+        limit = specs[pod.name].memory_limit
         used = int(info.get("used_memory_rss", 0))
         findings += rules.detect_full_container(
             pod.name, used=used, limit=limit, needed=RESERVE_BYTES + _TEST_DATA_BYTES

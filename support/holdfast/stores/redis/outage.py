@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from holdfast.plugin.faults import PodsKilled, prepare_failover
+from holdfast.plugin.faults import PodLoss, prepare_failover
 from holdfast.plugin.store import Failover, Skipped, World, startup_budget, the
 from holdfast.stores.redis.cluster import redis_of
 from holdfast.stores.redis.section import CACHE
@@ -17,5 +17,6 @@ def kill_all_redis_pods(world: World) -> Failover:
         raise Skipped(f"no Service routes to {the(lookup_workload.name)}, so holdfast could not find the new pods")
     incident = prepare_failover(world, CACHE)
     pods = {pod.name: pod for pod in [*redis.ready_pods(), *lookup_workload.ready_pods()]}
-    fault = PodsKilled(redis.system.namespace, list(pods))
+    targets = [workload.fault_target(workload.ready_pods()) for workload in (redis, lookup_workload)]
+    fault = redis.system.platform.faults.lose_all(targets, PodLoss.KILL)
     return incident.inject(fault, startup_budget(), list(pods.values()))

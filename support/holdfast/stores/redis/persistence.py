@@ -8,7 +8,6 @@ from collections.abc import Iterator, Mapping
 
 from holdfast.plugin.discovery import Finding, workloads
 from holdfast.plugin.faults import ApiError
-from holdfast.plugin.kube import outlives_pod
 from holdfast.plugin.store import ObserverError, Pod, RespError, Unknown
 from holdfast.stores.redis import rules, startup_directives
 from holdfast.stores.redis.cluster import Redis
@@ -73,8 +72,7 @@ def _check_server(redis: Redis, pod: Pod) -> Iterator[Finding]:
     promises = redis.promises_broken_by_data_loss
     if info.get("aof_enabled") == "1":
         off_at_start = _starts_without_aof(redis, pod, info, at_start)
-        body = redis.system.cluster.get("pods", pod.name, redis.system.namespace)
-        on_volume = outlives_pod(body, redis.entry.container, redis.main_data_folder(pod))
+        on_volume = redis.spec_of(pod).outlasts(redis.main_data_folder(pod))
         yield from rules.detect_unreliable_aof(pod.name, info, promises, off_at_start=off_at_start, on_volume=on_volume)
     else:
         yield rules.running_without_aof(pod.name, redis.setting(pod, "save"), promises)
@@ -139,6 +137,6 @@ def _read_container_file(redis: Redis, pod: Pod, path: str) -> str | None:
     system = redis.system
     with contextlib.suppress(ApiError):
         if not system.profile.lacks.exec:
-            result = system.cluster.exec(system.namespace, pod.name, ["cat", path], container=redis.entry.container)
+            result = system.platform.exec(system.namespace, pod.name, ["cat", path], container=redis.entry.container)
             return None if result.code else result.stdout
     return None

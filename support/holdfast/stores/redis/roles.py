@@ -207,8 +207,8 @@ def _wait_for_replacement(world: World, old_pod: Pod) -> None:
     """Wait until the pod's replacement has stayed ready for several seconds. Raise Broken on timeout."""
 
     def is_replacement_ready(_: Deadline) -> bool:
-        ready_uids = [pod.uid for pod in redis_of(world.installation).ready_pods() if pod.name == old_pod.name]
-        return bool(ready_uids) and ready_uids != [old_pod.uid]
+        ready = [pod.life for pod in redis_of(world.installation).ready_pods() if pod.name == old_pod.name]
+        return bool(ready) and ready != [old_pod.life]
 
     reason = f"{old_pod.name} did not become ready again after it was deleted"
     world.eventually(

@@ -77,7 +77,7 @@ AOF_OFF_AT_START = Rule(
 AOF_NOT_ON_VOLUME = Rule(
     "redis-aof-not-on-volume",
     summary="the data directory (`dir`) is not on a persistent volume",
-    fix=f"{general.COPY_FIRST} Put Redis's `dir` on a PersistentVolumeClaim.",
+    fix=f"{general.COPY_FIRST} Put Redis's `dir` on a persistent volume.",
     stops=Stops.PRIMARY,
     chart_values={
         "bitnami-redis-master": {"master": {"persistence": {"enabled": True}}},

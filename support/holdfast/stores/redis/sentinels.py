@@ -75,7 +75,8 @@ class Sentinels(RespWorkload):
         """
         system = self.system
         cache = system.cache
-        if _can_be_scaled(system.cluster, system.namespace, cast(RedisSection, cache.entry)):
+        entry = cast(RedisSection, cache.entry)
+        if system.platform.why_not_kubernetes or _can_be_scaled(system.cluster, system.namespace, entry):
             return super().scale_down_by_one_fault(seconds)
         master = cache.leading_pod()
         pod = next((candidate for candidate in reversed(self.ready_pods()) if candidate.uid != master.uid), None)
@@ -182,7 +183,7 @@ class Sentinels(RespWorkload):
     def _was_reset(self, pod: Pod) -> bool:
         """Return whether the Sentinel's recent log shows a SENTINEL RESET, with no replica discovered since."""
         try:
-            log = self.system.cluster.logs(self.system.namespace, pod.name, self.entry.container, tail=_LOG_LINES)
+            log = self.system.platform.logs(self.system.namespace, pod.name, self.entry.container, tail=_LOG_LINES)
         except ApiError:
             return False
         _, reset, since = log.rpartition(f"+reset-master master {self.master} ")

@@ -241,7 +241,7 @@ def _knows_no_replicas(sentinel: SentinelView) -> bool:
 
 def is_address_of_pod(host: str, pod: Pod) -> bool:
     """Return whether `host` is the pod's IP address or one of its DNS names."""
-    return host == pod.ip or host.split(".")[0] == pod.name
+    return host == pod.ip or host.split(".")[0] == pod.name or host in pod.other_hosts
 
 
 def _parse_lag(replica_line: str) -> int:

@@ -158,7 +158,7 @@ def start_node_local_probe(redis: Redis, traffic: Traffic, master: Pod) -> str:
 def _target_settings(redis: Redis, view: CacheView, endpoint: WriteEndpoint) -> dict[str, Any]:
     """Return the probe settings that say how to find the master: a fixed host, or a Sentinel or Cluster lookup."""
     if endpoint.port:
-        return {"host": with_port(f"{endpoint.name}.{redis.system.namespace}", endpoint.port)}
+        return {"host": with_port(redis.host_of(endpoint.name), endpoint.port)}
     if redis.entry.cluster:
         return {**_lookup_settings(redis), "slot": shards.SLOT}
     if redis.entry.sentinel:
@@ -195,7 +195,7 @@ def service_addresses(workload: RespWorkload) -> list[str]:
                 if route.target == workload.entry.port
             ]
             if ports:
-                addresses.append(f"{service}.{system.namespace}:{ports[0]}")
+                addresses.append(f"{workload.host_of(service)}:{ports[0]}")
     return addresses
 
 

@@ -1,6 +1,8 @@
-"""Records what changes in the cluster while a team's command runs, and decides when that has settled.
+"""Records what changes on the platform while a team's command runs, and decides when that has settled.
 
-recorder.py     polls the API server in the background; the entry point
+recording.py    what every recorder does
+instances.py    the recorder for Docker Compose, and for a system behind a URL
+recorder.py     the recorder for Kubernetes, which polls the API server in the background
 states.py       reduces pods, workloads and nodes to the fields that matter here
 differences.py  turns two states of an object into changes
 namespace.py    follows one namespace, and tracks its unfinished rollouts and Jobs

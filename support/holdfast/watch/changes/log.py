@@ -111,6 +111,7 @@ class ChangeLog:
     """All that one recording has seen, and what it has missed."""
 
     started_at: float
+    watched: str = "pods, images or nodes"  # empty if the platform shows nothing of a change
     marks: list[TimelineEvent] = field(default_factory=list)
     groups: dict[str, ChangeGroup] = field(default_factory=dict)
     blind_spots: dict[str, BlindSpot] = field(default_factory=dict)  # by what was polled, such as "the nodes"
@@ -157,14 +158,19 @@ class ChangeLog:
 
     def no_change_notes(self) -> list[str]:
         """Return a sentence that says that no change was seen, or [] if one was."""
-        if self.groups.keys() - {UNRELATED}:
+        if self.groups.keys() - {UNRELATED} or not self.watched:
             return []
         exception = ", apart from unrelated workloads" if self.groups else ""
-        return [f"No change was seen in pods, images or nodes{exception}."]
+        return [f"No change was seen in {self.watched}{exception}."]
 
     def caveats(self) -> list[str]:
         """Return a sentence for each source that could not always be read, and for rollouts that were not awaited."""
         sentences = []
+        if not self.watched:
+            sentences.append(
+                "holdfast sees this system only from outside, so it cannot tell when a release is complete. "
+                "If one goes on after its command has ended, measure for longer with `holdfast watch --for`."
+            )
         for source, spot in self.blind_spots.items():
             sentences.append(
                 f"holdfast could not read {source} for {max(1, spot.seconds):.0f} s, "

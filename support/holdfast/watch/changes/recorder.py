@@ -16,16 +16,16 @@ from math import inf
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.ownership import MANAGED
 from holdfast.base.waiting import SYSTEM_CLOCK, Clock
-from holdfast.facts.timeline import EventKind, TimelineEvent
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import Forbidden, NotFound
 from holdfast.kube.kinds import Json
-from holdfast.scenario.world import World
+from holdfast.profiles import Profile
 from holdfast.watch.changes.argo_rollouts import ROLLOUT, rollout_state
 from holdfast.watch.changes.differences import ChangeKind, node_changes
 from holdfast.watch.changes.log import NODES, UNRELATED, BlindSpot, ChangeLog, LoggedChange
 from holdfast.watch.changes.namespace import NamespaceTracker
-from holdfast.watch.changes.report import attach_changes
+from holdfast.watch.changes.recording import QUIET_S as QUIET_S
+from holdfast.watch.changes.recording import Recorder, Settlement
 from holdfast.watch.changes.stand_in_jobs import failed_jobs_in, one_off_pods_as_jobs
 from holdfast.watch.changes.states import (
     NodeState,
@@ -35,26 +35,12 @@ from holdfast.watch.changes.states import (
     workload_state,
 )
 
-QUIET_S = 5.0  # controllers react late
 _OPERATOR_QUIET_S = 60.0  # an operator pauses between two pods
 _NAMESPACE_INTERVAL_S = 1.0
 _NODE_INTERVAL_S = 2.0
 _RETRY_INTERVAL_S = 3.0
 _OBJECTS_PER_SECOND = 50  # of each namespace, and of the nodes
 _MAX_FAILED_JOBS = 10
-
-
-@dataclass(frozen=True, slots=True)
-class Settlement:
-    """Whether what a command has started is over."""
-
-    is_settled: bool
-    pending: tuple[str, ...] = ()  # a sentence for each reason why not
-    is_stuck: bool = False  # whether all that is pending needs a person, so that waiting is useless
-    is_blind: bool = False  # whether the latest poll of a namespace has failed
-    failures: tuple[str, ...] = ()  # a sentence for each Job that has failed, and each Rollout that was aborted
-    partly_replaced: tuple[str, ...] = ()  # a sentence for each operator that has replaced only some of its pods
-    quiet_s: float = QUIET_S  # how long nothing had to change
 
 
 @dataclass(slots=True)
@@ -70,30 +56,23 @@ class _Source:
     error: str = ""
 
 
-def record_changes(world: World) -> ChangeRecorder:
-    """Read the present state, and record changes until `finish` or the end of the scenario."""
-    profile = world.suite.profile
+def recorder_of_cluster(cluster: Cluster, profile: Profile) -> ChangeRecorder:
+    """Return a recorder of the profile's namespaces and of the nodes."""
     owners: dict[str, list[Owner]] = {profile.cluster.namespace: []}
     for name, entry in profile.entries.items():
         in_namespace = owners.setdefault(profile.namespace_of(name), [])
         in_namespace += [Owner(entry.kind, object_name) for object_name in entry.names]
-    recorder = ChangeRecorder(world.suite.cluster, owners)
-    world.register("stop recording changes", recorder.stop)
-    world.things.put(recorder.log, f"recording {len(world.things.named(ChangeLog))}")
-    recorder.read_baseline()
-    recorder.start()
-    return recorder
+    return ChangeRecorder(cluster, owners)
 
 
-class ChangeRecorder:
+class ChangeRecorder(Recorder):
     """Records the changes in some namespaces and in the nodes. `owners` are the profile's workloads, by namespace."""
 
     def __init__(self, cluster: Cluster, owners: Mapping[str, Collection[Owner]], clock: Clock = SYSTEM_CLOCK) -> None:
         now = clock.now()
-        self.log = ChangeLog(now)
+        super().__init__(ChangeLog(now), clock)
         self._cluster = cluster
         self._owners = owners
-        self._clock = clock
         self._trackers = {namespace: NamespaceTracker(owners[namespace]) for namespace in owners}
         self._namespace_sources = [
             _Source(f"the namespace {namespace}", partial(self._poll_namespace, namespace), _NAMESPACE_INTERVAL_S, now)
@@ -134,10 +113,6 @@ class ChangeRecorder:
         for source in self._sources:
             if source.due_at <= self._clock.now():
                 self._poll(source)
-
-    def mark(self, label: str, description: str = "", kind: EventKind = "other") -> None:
-        """Mark this moment in the timeline. Times count from the first mark."""
-        self.log.marks.append(TimelineEvent(self._clock.now(), kind, label, description))
 
     def settlement(self, since: float, quiet_s: float = QUIET_S) -> Settlement:
         """Return, without an API call, whether the work of a command that ended at `since` has settled.
@@ -195,12 +170,6 @@ class ChangeRecorder:
             for namespace, tracker in self._trackers.items():
                 for owner in tracker.unrelated_rollouts(self._edited_until):
                     self.log.not_awaited.append(self._name_of(owner, namespace))
-
-    def finish(self) -> ChangeLog:
-        """Stop recording, attach the changes to the running step, and return them."""
-        self.stop()
-        attach_changes(self.log)
-        return self.log
 
     def _keep_polling(self, source: _Source) -> None:
         while not self._stopped.wait(max(0.0, source.due_at - self._clock.now())):

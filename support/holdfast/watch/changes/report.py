@@ -23,6 +23,9 @@ _STOPS = {
     ChangeKind.POD_FINISHED,
     ChangeKind.POD_TERMINATING,
     ChangeKind.POD_GONE,
+    ChangeKind.CONTAINER_NOT_READY,
+    ChangeKind.CONTAINER_RESTARTED,
+    ChangeKind.CONTAINER_GONE,
     ChangeKind.NODE_CORDONED,
     ChangeKind.NODE_NOT_READY,
     ChangeKind.NODE_REMOVED,
@@ -38,6 +41,9 @@ _HIGHLIGHTS = (
     ChangeKind.POD_RESTARTED,
     ChangeKind.POD_TERMINATING,
     ChangeKind.JOB_COMPLETED,
+    ChangeKind.CONTAINER_NOT_READY,
+    ChangeKind.CONTAINER_RESTARTED,
+    ChangeKind.CONTAINER_CREATED,
 )
 
 

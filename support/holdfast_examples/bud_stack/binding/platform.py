@@ -170,7 +170,9 @@ class Platform(OnPostgresAndRedis):
         If the profile has no signing key, return the token unchanged.
         """
         return (
-            jwt.extended_token(access_token, self.signing_key, self.cluster.now()) if self.signing_key else access_token
+            jwt.extended_token(access_token, self.signing_key, self.platform.now())
+            if self.signing_key
+            else access_token
         )
 
     def request_as(self, person: Person, route: str, body: Any = None) -> HttpRequest:
@@ -261,7 +263,7 @@ class Platform(OnPostgresAndRedis):
         proxy = self.profile.fault_proxy
         if proxy is None or workload not in proxy.routes:
             return self.service(workload)
-        base = f"http://{proxy.service}.{self.namespace}:{proxy.routes[workload]}"
+        base = f"http://{self.platform.host_of(self.namespace, proxy.service)}:{proxy.routes[workload]}"
         return HttpClient(self.observer, base, proxy.service, self.run)
 
     def with_service_token(self, request: HttpRequest) -> HttpRequest:
@@ -287,7 +289,7 @@ class Platform(OnPostgresAndRedis):
     def run_redis(self, *commands: Sequence[str]) -> list[Any]:
         """Run Redis commands, and return their replies. Raise ObserverError if Redis does not respond."""
         entry = self.cache.entry
-        host = f"{next(iter(entry.services))}.{self.namespace}"
+        host = self.platform.host_of(self.namespace, next(iter(entry.services)))
         return self.observer.ask_redis(host, entry.port, self.cache.password, commands)
 
     def gateway_entries(self, pattern: str) -> Mapping[str, str]:

@@ -95,7 +95,7 @@ def _request_from_pod(system: Platform, workload: str, pod: Pod, url: str, body:
     """Send an HTTP request from inside the pod, and return the response's body. It is a POST if there is a body."""
     command = ["python3", "-c", _HTTP_REQUEST_SCRIPT, url, body]
     container = system.profile.entry(workload).container
-    return system.cluster.exec(system.namespace, pod.name, command, container=container).stdout
+    return system.platform.exec(system.namespace, pod.name, command, container=container).stdout
 
 
 def inspect_sidecars(world: World) -> Sidecars:

@@ -42,7 +42,7 @@ _EVENTS = [
     {"event": step, "status": status} for step, status in product((*fakes.STEPS, "results"), ("STARTED", "COMPLETED"))
 ]
 _FORM = {"status": "in_progress", "workflow_steps": {}}
-_CLUSTER_CLOCK = fake(now=lambda: datetime.now(UTC))
+_CLOCK = fake(now=lambda: datetime.now(UTC))
 
 
 def _sidecars(*, shares_state: bool) -> sidecars.Sidecars:
@@ -103,7 +103,7 @@ def _with_usage_total(total_requests: int) -> FakePlatform:
     summary = json_response({"summary": {name: {"value": value} for name, value in sums.items()}})
     return FakePlatform(
         {"POST /metrics/inf": [json_response({"items": [RECORD]})], "POST /metrics/agg": [summary]},
-        cluster=_CLUSTER_CLOCK,
+        platform=_CLOCK,
     )
 
 

@@ -61,6 +61,8 @@ def read_logs(system: Installation, log_format: LogFormat) -> list[ContainerLog]
 
     Raises Unknown if a log of the system under test cannot be read. Other pods' unreadable logs are skipped.
     """
+    if system.platform.why_not_kubernetes:
+        return _read_workload_logs(system, log_format)
     workload_by_pod: dict[str, str] = {}
     for workload in system.profile.entries:
         for pod in system.parts.pods(workload):
@@ -77,6 +79,19 @@ def read_logs(system: Installation, log_format: LogFormat) -> list[ContainerLog]
         uses_format = workload in (*log_format.workloads, *log_format.jobs)
         for text in _read_container_logs(system, manifest, required=pod_name in workload_by_pod):
             logs.append(ContainerLog(workload, title, pod_name, uses_format, text))
+    return logs
+
+
+def _read_workload_logs(system: Installation, log_format: LogFormat) -> list[ContainerLog]:
+    """Return the full logs of the profile's workloads, on a platform that has no namespace to list."""
+    logs: list[ContainerLog] = []
+    for workload in system.profile.entries:
+        title, uses_format = log_format.titles.get(workload, workload), workload in log_format.workloads
+        for pod in system.parts.pods(workload):
+            text = system.platform.logs(system.namespace, pod.name, previous=True)
+            text += system.platform.logs(system.namespace, pod.name)
+            host_name = pod.uid[:12]  # a container knows itself by its short id
+            logs.append(ContainerLog(workload, title, host_name, uses_format, text))
     return logs
 
 

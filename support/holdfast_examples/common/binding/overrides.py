@@ -7,11 +7,13 @@ from __future__ import annotations
 
 import secrets
 from collections.abc import Callable, Mapping, Sequence
-from typing import Any, TypeVar
+from typing import Any, TypeVar, cast
 
 from holdfast import ComplaintMatcher, Deadline, ScenarioFaults, World, without_complaints
 from holdfast.checks.workloads.rollout import read_rollout
+from holdfast.faults.base import Fault
 from holdfast.faults.releases import RolloutFault, is_rolled_out
+from holdfast.platforms.compose.faults.variables import VariablesChanged
 from holdfast.plugin.faults import Hit, Whom, means
 from holdfast.scenario.injection.hits import WorkloadSelector, declares_hits
 from holdfast.scenario.injection.injector import injector
@@ -46,23 +48,14 @@ def override_environment(
     The variables override values from ConfigMaps. A second call replaces the first change. With `ignore_old_pods`, do
     not wait for the old pods to terminate, which suits callers that address the new pods directly.
     """
-    system, fault_injector = world.installation, injector(world)
-    entry = system.profile.entry(workload)
-    env = [{"name": name, "value": value} for name, value in settings.items()]
-    patch = {
-        "metadata": {"annotations": {_ROLLOUT_ANNOTATION: secrets.token_hex(4)}},
-        "spec": {"containers": [{"name": entry.container, "env": env}]},
-    }
-    if active_change := _active_change(world, entry.name):
-        active_change.change, active_change.description = patch, description
-        active_change.inject(system.cluster)
-    else:
-        fault_injector.inject(
-            RolloutFault(system.namespace, entry.name, patch, description, _REVERT_S), [], [], calm=_STEADY_S
-        )
+    system = world.installation
+    on_compose = bool(system.platform.why_not_kubernetes)
+    (_recreate_containers if on_compose else _roll_out_pods)(world, workload, settings, description)
 
     def poll_problems(_: Deadline) -> Sequence[str]:
         """Describe the unfinished rollout, or else whatever does not serve requests yet."""
+        if on_compose:
+            return [str(pod) for pod in system.parts.pods(workload) if not pod.ready] or system.client_errors()
         rollout = read_rollout(system, workload)
         is_finished = is_rolled_out(rollout.body) and (ignore_old_pods or not any(pod.leaving for pod in rollout.pods))
         return system.client_errors() if is_finished else [str(rollout)]
@@ -74,9 +67,31 @@ def override_environment(
     world.eventually(poll_problems, is_serving, FULL_RECOVERY_S, reason, must_take_it=True)
 
 
-def _active_change(world: World, deployment: str) -> RolloutFault | None:
-    """Return the rollout fault that is already active on this Deployment, if any."""
+def _roll_out_pods(world: World, workload: str, settings: Mapping[str, str], description: str) -> None:
+    system = world.installation
+    entry = system.profile.entry(workload)
+    env = [{"name": name, "value": value} for name, value in settings.items()]
+    patch = {
+        "metadata": {"annotations": {_ROLLOUT_ANNOTATION: secrets.token_hex(4)}},
+        "spec": {"containers": [{"name": entry.container, "env": env}]},
+    }
     for injection in ScenarioFaults(world).active():
-        if isinstance(injection.fault, RolloutFault) and injection.fault.deployment == deployment:
-            return injection.fault
-    return None
+        if isinstance(active := injection.fault, RolloutFault) and active.deployment == entry.name:
+            active.change, active.description = patch, description
+            active.inject(system.cluster)
+            return
+    fault = RolloutFault(system.namespace, entry.name, patch, description, _REVERT_S)
+    injector(world).inject(fault, [], [], calm=_STEADY_S)
+
+
+def _recreate_containers(world: World, workload: str, settings: Mapping[str, str], description: str) -> None:
+    system = world.installation
+    pods = system.parts.pods(workload)
+    names = [pod.name for pod in pods]
+    for injection in ScenarioFaults(world).active():
+        active: object = injection.fault
+        if isinstance(active, VariablesChanged) and active.pods == names:
+            active.change_to(dict(settings), description)
+            return
+    fault = VariablesChanged(system.namespace, names, _REVERT_S, dict(settings), description)
+    injector(world).inject(cast(Fault, fault), [], pods, calm=_STEADY_S)

@@ -20,7 +20,7 @@ from holdfast.base.errors import Skipped
 from holdfast.base.limits import Limits
 from holdfast.language import vocabulary
 from holdfast.observer.agent.queries import run_query
-from holdfast.observer.observer import Observer
+from holdfast.observer.observer import SingleObserver
 from holdfast.profiles import Profile
 from holdfast.runner.installations import installation_for
 from holdfast.scenario.platform.workloads import Pod
@@ -28,6 +28,7 @@ from holdfast.scenario.suite import OncePerRun
 from holdfast.scenario.world import World
 from support.tests.controls.control import fake
 from support.tests.fakes.config_maps import ConfigMaps
+from support.tests.fakes.platforms import on_cluster
 
 Json = dict[str, Any]
 # Takes a query and its response, and returns what a deployment without the example's extra capabilities would respond.
@@ -42,7 +43,7 @@ def shipped_steps() -> Iterator[None]:
         yield
 
 
-class LocalObserver(Observer):
+class LocalObserver(SingleObserver):
     """An observer that runs in this process.
 
     It reaches only `ports`, which maps "<Service>:<port>" to a local port.
@@ -100,7 +101,14 @@ class LocalSystem:
             get=lambda *_: {"data": self.settings},
             logs=lambda _, pod, *__, **___: self.programs[pod].log(),
         )
-        suite = fake(profile=profile, cluster=cluster, run="near", observer=lambda: observer, once=OncePerRun())
+        suite = fake(
+            profile=profile,
+            cluster=cluster,
+            platform=on_cluster(cluster),
+            run="near",
+            observer=lambda: observer,
+            once=OncePerRun(),
+        )
         suite.limits, suite.check_lease = Limits(), lambda: None
         world = World(suite, "near")
         system: Any = installation_for(world)

@@ -54,7 +54,7 @@ def request_report(world: World, days: int = 0, kind: str = "inventory_summary",
     `attempts` is the minimum number of times that later checks expect a worker to have started the job.
     """
     system, requested_at = store_of(world), time.monotonic()
-    start = system.cluster.now().date()
+    start = system.platform.now().date()
     request = api.report(start.isoformat(), (start + timedelta(days)).isoformat(), kind)
     return Report("A stock report", [system.website.ask(request)], requested_at, attempts)
 
@@ -83,7 +83,9 @@ def _find_worker_pod(world: World, report: Report) -> str | None:
     container = system.profile.entry(WORKER).container
     job_id = str(accepted.json_field("jobId"))
     pods = system.parts.ready_pods(WORKER)
-    logs = {pod.name: system.cluster.logs(system.namespace, pod.name, container, since_s=_LOG_WINDOW_S) for pod in pods}
+    logs = {
+        pod.name: system.platform.logs(system.namespace, pod.name, container, since_s=_LOG_WINDOW_S) for pod in pods
+    }
     return next((name for name, text in logs.items() if job_id in text), None)
 
 

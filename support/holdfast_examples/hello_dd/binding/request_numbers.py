@@ -26,7 +26,7 @@ def _not_logged(world: World) -> list[str]:
     for workload in (GATEWAY, STOCK, PRICE):
         container, pods = system.profile.entry(workload).container, system.parts.ready_pods(workload)
         log = "\n".join(
-            system.cluster.logs(system.namespace, pod.name, container, since_s=_LOG_WINDOW_S) for pod in pods
+            system.platform.logs(system.namespace, pod.name, container, since_s=_LOG_WINDOW_S) for pod in pods
         )
         if missing_count := sum(not request_id or request_id not in log for request_id in request_ids):
             problems.append(f"{missing_count} of {len(request_ids)} requests are not in the log of the {workload}")

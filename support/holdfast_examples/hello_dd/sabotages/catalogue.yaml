@@ -5,11 +5,13 @@
 #   restart  workloads that read the changed setting only at start
 #   origin   where the defect comes from; "own" = invented here, for promises that no other sabotage covers
 #   profile  the profile to prove it with, if it breaks a promise of any website (features/web)
+#   on_compose  the keys that differ on Docker Compose
 - id: HD-S-01
   kind: fresh
   change: "Deployment pricing-service: the readiness probe requests /nowhere"
   must_fail: [HD-101]
   named_cause: "Readiness probe failed: HTTP probe failed with statuscode: 404"
+  on_compose: {named_cause: "fails its health check"}
   origin: "document (its waiting script does not exist)"
 - id: HD-S-02
   kind: switch
@@ -243,6 +245,7 @@
   change: "ConfigMap hello-dd-settings DRAIN_S=0 for api-gateway: pods exit immediately on SIGTERM"
   must_fail: [WB-102, WB-104]
   named_cause: "requests were cut off while a pod terminated"
+  on_compose: {must_fail: [WB-102]}   # WB-104 is about a rollout
   origin: general
   profile: support/holdfast_examples/hello_dd/profiles/store-website.yaml
   steps:

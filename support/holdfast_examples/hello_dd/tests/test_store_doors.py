@@ -38,6 +38,7 @@ from holdfast_examples.hello_dd.binding.store import PRICE, STOCK, Product, stor
 from holdfast_examples.hello_dd.binding.victims import OWN
 from holdfast_examples.hello_dd.tests.real_store import HOME, PASSWORDS, Store
 from support.tests.controls.control import fake
+from support.tests.fakes.platforms import on_cluster
 from support.tests.marks import marks_tests
 
 PUBLISHED = published("hello-dd")
@@ -78,7 +79,17 @@ def begin(documented: Store) -> Iterator[Begin]:
 
     def scenario(**own: Any) -> World:
         profile = PUBLISHED.model_copy(update={"own": PUBLISHED.own | own})
-        world = World(fake(profile=profile, cluster=None, run="r1", observer=None, check_lease=lambda: None), "hd")
+        world = World(
+            fake(
+                profile=profile,
+                cluster=None,
+                platform=on_cluster(None),
+                run="r1",
+                observer=None,
+                check_lease=lambda: None,
+            ),
+            "hd",
+        )
         system: Any = HelloDD(world)
         system.service, system.website = clients.__getitem__, DirectClient(programs["gateway"].url)
         world.installation = system
@@ -187,7 +198,7 @@ def test_a_disabled_capability_skips_even_an_untagged_scenario(
 def test_a_request_id_is_found_in_logs_of_any_format() -> None:
     logs = {"gateway": "GET / r1", STOCK: '{"id": "r1"}', PRICE: "GET / r2"}
     system = fake(profile=PUBLISHED, namespace="", parts=fake(ready_pods=lambda part: [fake(name=part)]))
-    system.cluster = fake(logs=lambda _, pod, *__, **___: logs[pod])
+    system.platform = fake(logs=lambda _, pod, *__, **___: logs[pod])
     world = fake(installation=system, things=fake(latest=lambda _: fake(answers=[fake(sent_id="r1")])))
     assert request_numbers._not_logged(world) == ["1 of 1 requests are not in the log of the price service"]
 

@@ -577,7 +577,7 @@
 - id: PG-S-03
   kind: live
   change: "database cluster configuration pause=true: automatic failover is off"
-  must_fail: [PG-102, PG-103, PG-106]
+  must_fail: [PG-102, PG-103, PG-106, PG-119]
   named_cause: "no member may take over: the failover is paused"
   origin: general
   profile: support/holdfast_examples/jewelry_shop/profiles/shop-database.yaml

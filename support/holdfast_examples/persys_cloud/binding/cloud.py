@@ -165,7 +165,7 @@ class Cloud(Installation):
     @cached_property
     def _clock_offset(self) -> float:
         """The seconds to add to `time.monotonic()` to get the cluster's Unix time."""
-        return self.cluster.timestamp() - time.monotonic()
+        return self.platform.timestamp() - time.monotonic()
 
     # Endpoints and requests.
 
@@ -199,9 +199,9 @@ class Cloud(Installation):
         return TlsEndpoint(f"http://{pod.ip}:{self.profile.entry(part).port}" if pod else self.service(part).base)
 
     def _qualify_host(self, url: str) -> str:
-        """Return the URL with the namespace appended to its host, if that is a bare Service name."""
+        """Return the URL with the name by which the observer reaches its host, if that is a bare service name."""
         host = urlsplit(url).hostname or ""
-        return url if "." in host else url.replace(f"//{host}", f"//{host}.{self.namespace}")
+        return url if "." in host else url.replace(f"//{host}", f"//{self.platform.host_of(self.namespace, host)}")
 
     def send_all(
         self, requests: Sequence[EndpointRequest], concurrency: int = 0, within: float = RESPONSE_TIMEOUT_S
@@ -260,7 +260,7 @@ class Cloud(Installation):
         """Return the logs of a component's pods, from just before the scenario began."""
         container, seconds = self.profile.entry(part).container, math.ceil(time.monotonic() - self._started) + 1
         pods = [pod for pod in self.parts.pods(part) if pod.ip and not pod.leaving]
-        return "\n".join(self.cluster.logs(self.namespace, pod.name, container, since_s=seconds) for pod in pods)
+        return "\n".join(self.platform.logs(self.namespace, pod.name, container, since_s=seconds) for pod in pods)
 
     def read_log_events(self, part: str, **fields: object) -> list[Record]:
         """Return a component's JSON log lines from this scenario that have the given field values, oldest first."""

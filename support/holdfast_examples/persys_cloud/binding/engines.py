@@ -166,6 +166,8 @@ class Engines:
 
         If that fails, retry with a new exec, so that a broken session is not mistaken for a broken engine.
         """
+        if self._system.platform.why_not_kubernetes:  # only a cluster has such sessions
+            return self._call_api(pod.name, "GET", target)
         if pod.uid not in _READERS:
             command = ["timeout", _READER_LIFETIME_S, "sh", "-c", _READER_SCRIPT, "sh", self._settings.engine_socket]
             _READERS[pod.uid] = self._system.cluster.dialogue(
@@ -202,7 +204,7 @@ class Engines:
         Raise Unknown if it prints nothing or, with `check`, exits with an error.
         """
         system = self._system
-        result = system.cluster.exec(
+        result = system.platform.exec(
             system.namespace, server, command, container=self._settings.engine, within=_REQUEST_TIMEOUT_S
         )
         if not result.stdout or (check and result.code):

@@ -17,7 +17,7 @@ STARTED_AGAIN = '{"message":"container c1 is running or paused, refusing to clea
 
 
 def engines_returning(text: str) -> Engines:
-    return Engines(Mock(**{"cluster.exec.return_value": ExecResult(text, "", 0)}), Mock())
+    return Engines(Mock(**{"platform.exec.return_value": ExecResult(text, "", 0)}), Mock())
 
 
 @pytest.mark.parametrize("act", [Engines.stop, Engines.kill])

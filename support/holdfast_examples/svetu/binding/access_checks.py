@@ -73,7 +73,9 @@ def _build_token(system: Marketplace, person: Person, credentials: str) -> str:
     if credentials == _OTHER_ISSUER:
         return system.token_for(person, iss="somebody-else")
     forge = jwt.FORGERIES[credentials]
-    return forge(system.token_for(person), system.secret(system.own.signing_key), system.cluster.now()) if forge else ""
+    return (
+        forge(system.token_for(person), system.secret(system.own.signing_key), system.platform.now()) if forge else ""
+    )
 
 
 def _build_change_detector(system: Marketplace, listing: Listing) -> Callable[[], Sequence[str]]:

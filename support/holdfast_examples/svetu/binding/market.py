@@ -228,8 +228,8 @@ class Marketplace(Installation):
 
     @cached_property
     def rollout(self) -> Mapping[str, str]:
-        """The rollout settings that the operator has configured, from their ConfigMap."""
-        return dict(self.cluster.get("configmaps", self.own.rollout, self.namespace).get("data", {}))
+        """The rollout settings that the operator has configured."""
+        return self.platform.settings(self.namespace, self.own.rollout)
 
     def override_settings(self, world: World, settings: Mapping[str, str], description: str) -> None:
         """Override settings of the monolith until the scenario ends. `description` names the change in messages.
@@ -270,7 +270,7 @@ class Marketplace(Installation):
         if side == MONOLITH:
             return self.pod_client(direct_pod, side) if direct_pod else self.monolith_client
         service = next(iter(self.profile.entry(side).services))
-        host = direct_pod.ip if direct_pod else f"{service}.{self.namespace}"
+        host = direct_pod.ip if direct_pod else self.platform.host_of(self.namespace, service)
         base_url = f"http://{host}:{self.grpc_port}"
         return GrpcService(self.observer, base_url, api.DESCRIPTOR_SET, api.SERVICE, self.run, self.own.grpc_package)
 
@@ -285,7 +285,7 @@ class Marketplace(Installation):
                 "user_id": person.user_id,
                 "email": f"customer-{person.user_id}@example.org",
                 "roles": ["admin"] if person.staff else [],
-                "exp": int((self.cluster.now() + _TOKEN_LIFETIME).timestamp()),
+                "exp": int((self.platform.now() + _TOKEN_LIFETIME).timestamp()),
             }
             token = jwt.sign_claims({**claims, **claim_overrides}, self._signing_key)
             return token if claim_overrides else self._tokens.setdefault(person, token)
@@ -326,7 +326,7 @@ class Marketplace(Installation):
         """Return the recent JSON log lines of a workload's ready pods whose `event` field has this value."""
         require_capabilities(self.profile, "market_telemetry")
         container, pods = self.profile.entry(workload).container, self.parts.ready_pods(workload)
-        logs = [self.cluster.logs(self.namespace, pod.name, container, since_s=_LOG_WINDOW_S) for pod in pods]
+        logs = [self.platform.logs(self.namespace, pod.name, container, since_s=_LOG_WINDOW_S) for pod in pods]
         lines = telemetry.json_lines("\n".join(logs), containing=f'"{event}"')
         return [line for line in lines if line.get("event") == event]
 

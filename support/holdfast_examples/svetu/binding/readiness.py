@@ -81,7 +81,7 @@ def _check_grpc_port(world: World) -> Sequence[str]:
     require_capabilities(world.installation.profile, "grpc_health")
     system, entry = world.installation, world.installation.profile.entry(LISTINGS)
     service = next(iter(entry.services))
-    address = f"{service}.{system.namespace}:{entry.grpc}"
+    address = f"{system.platform.host_of(system.namespace, service)}:{entry.grpc}"
     problem = health_problem(system, address, _CHECK_TIMEOUT_S)
     return [f"{address}: {problem}"] if problem else []
 

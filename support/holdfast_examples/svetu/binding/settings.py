@@ -13,7 +13,7 @@ class MarketplaceSettings(Section):
     signing_key: str = Field(pattern=r"^[^/]+/[^/]+$")
     """<secret>/<key> of the private key with which holdfast signs the JWTs of its test customers"""
     rollout: str
-    """the ConfigMap with the rollout settings"""
+    """the ConfigMap or the Compose service with the rollout settings"""
     invited: list[int] = Field(min_length=1)
     """the user ids of the invited (canary) customers, who use the listings service before everyone else"""
     search_index: bool = False

@@ -424,6 +424,7 @@ def test_a_backend_whose_database_is_down_is_called_at_its_pod_ip(
         "observer": None,
         "run": "r",
         "namespace": "svetu",
+        "platform": fake(host_of=lambda namespace, service: f"{service}.{namespace}"),
     }
     market: Any = fake(parts=parts, grpc_port=50051, own=OWN, profile=EXAMPLE, **members)
     assert str(Svetu.backend_client(market, MONOLITH)) == monolith

@@ -22,6 +22,7 @@ from holdfast.commands.watch.coordinator import CoordinatedChange, Coordinator
 from holdfast.facts.commands import read_commands, record_file
 from holdfast.kube.kubeconfig import read
 from holdfast.observer import presence
+from holdfast.platforms.kubernetes.commands import aimed_at
 from holdfast.watch.command import CommandSpec, TeamCommand
 from holdfast.watch.output import KEPT_CHARACTERS
 from support.tests.patience import HUNG_S
@@ -32,6 +33,7 @@ pytestmark = pytest.mark.process
 CALLER = """
 import os, signal, sys
 from pathlib import Path
+from holdfast.platforms.kubernetes.commands import aimed_at
 from holdfast.watch.command import CommandSpec, TeamCommand
 if os.isatty(0):
     os.close(os.open(os.ttyname(0), os.O_RDWR))  # makes it the controlling terminal
@@ -234,7 +236,7 @@ def test_the_command_gets_the_watched_kubeconfig_and_context(tmp_path: Path, con
     environment = {"KUBECONFIG": "elsewhere", "HELM_KUBECONTEXT": "elsewhere", "TAG": "2"}
     watched = ClusterChoice({}, [kubeconfig], context, "", MagicMock(), "")
 
-    given = CommandSpec("helm", ["helm"], tmp_path, environment).aimed_at(watched).environment
+    given = aimed_at(watched, environment)
 
     merged = read([Path(file) for file in given["KUBECONFIG"].split(os.pathsep)])
     assert merged.resolve_context("").cluster["server"] == f"https://{context}.test"

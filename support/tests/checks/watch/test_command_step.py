@@ -23,6 +23,7 @@ from holdfast.watch import command_step
 from holdfast.watch.change import ChangeResult, WatchedChange
 from support.tests.checks.watch.test_command import wait_for
 from support.tests.checks.watch.test_judging import watched
+from support.tests.fakes.platforms import on_cluster
 
 pytestmark = pytest.mark.process
 
@@ -35,7 +36,6 @@ def _without_a_cluster(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
         return ChangeResult(1, 0.0)
 
     monkeypatch.setattr(command_step, "measure_change", measure)
-    monkeypatch.setattr(command_step, "choose_cluster", lambda: MagicMock(files=[]))
     monkeypatch.setattr(command_step, "injector", MagicMock())
     monkeypatch.setattr(command_step, "workspace_dir", lambda: tmp_path)
     monkeypatch.setattr(command_step, "results_dir", lambda: tmp_path)
@@ -43,7 +43,9 @@ def _without_a_cluster(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
 
 def world_with(script: str = "echo ran >> log; exit 3") -> World:
     keys = {"promises": [], "cluster": {"namespace": "shop"}, "commands": {"deploy": ["sh", "-c", script]}}
-    return World(MagicMock(profile=Profile.model_validate(keys), once=OncePerRun()), "test")
+    return World(
+        MagicMock(profile=Profile.model_validate(keys), platform=on_cluster(MagicMock()), once=OncePerRun()), "test"
+    )
 
 
 def deploy(world: World, show: Callable[[str], object] = print) -> None:

@@ -32,22 +32,23 @@ def watched(
     count: int = 1000,
     throttled: range = range(0),
     unsent: range = range(0),
+    rate: float = 10.0,
     **result: Any,
 ) -> World:
-    """Return a world with ten requests a second, whose change began at request 200."""
-    events: list[dict[str, Any]] = [{"event": "begin", "at": 0.0, "rates": {"page": 10.0}}]
+    """Return a world with `rate` requests a second, whose change began at request 200."""
+    events: list[dict[str, Any]] = [{"event": "begin", "at": 0.0, "rates": {"page": rate}}]
     for seq in range(count):
         if seq in unsent:
             continue
-        start = seq / 10
-        end = (stalled.stop / 10 if seq in stalled else start) + 0.01
+        start = seq / rate
+        end = (stalled.stop / rate if seq in stalled else start) + 0.01
         attempt = {"probe": "page", "seq": seq, "planned": start, "start": start}
         events.append({"event": "intent", **attempt})
         if seq in throttled:
-            events.append({"event": "throttled", **attempt, "rates": {"page": 10.0}})
+            events.append({"event": "throttled", **attempt, "rates": {"page": rate}})
             continue
         events.append({"event": "outcome", **attempt, "end": end, "outcome": "fail" if seq in failing else "ok"})
-    events += [{"event": "mark", "name": "before", "at": 20.0}, {"event": "end", "reason": "over"}]
+    events += [{"event": "mark", "name": "before", "at": 200 / rate}, {"event": "end", "reason": "over"}]
     journal = Journal()
     journal.feed("".join(f"{json.dumps(event)}\n" for event in events).encode())
 
@@ -75,6 +76,8 @@ def verdict(check: Callable[..., None], *arguments: object) -> str:
     [
         ({}, 0, "kept"),
         ({}, 0.01, "kept"),
+        ({"rate": 0.2}, 3, "inconclusive"),
+        ({"rate": 0.2}, 6, "kept"),
         ({"count": 250}, 0, "inconclusive"),
         ({"failing": [300]}, 0, "broken"),
         ({"failing": [300]}, 1, "kept"),

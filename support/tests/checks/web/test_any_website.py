@@ -38,6 +38,7 @@ from support.tests.controls.control import fake
 from support.tests.explained import raises_explained, texts
 from support.tests.fakes.faults_fakes import FakeCluster, node_object, ready_pod
 from support.tests.fakes.notes_fake import PAGE, Notes
+from support.tests.fakes.platforms import on_cluster
 from support.tests.profiles.test_settings import written
 
 SPACE = "home"
@@ -123,6 +124,7 @@ def world_of(tmp_path: Path, home: Home, text: str) -> World:
     suite: Any = fake(
         profile=complete_from_cluster(load_profile(written(tmp_path, text)), home.as_cluster()),
         cluster=home,
+        platform=on_cluster(home),
         run="run",
         settings=settings_from({}),
         limits=Limits(at_rest=0.3),
@@ -373,7 +375,7 @@ def test_autoscaling_is_promised_only_with_an_autoscaled_workload(tmp_path: Path
 
 @pytest.mark.parametrize("node_faults", [object(), None])
 def test_the_chosen_node_runs_a_pod_of_the_website(world: World, node_faults: Any) -> None:
-    world.suite.platform = fake(node_faults=node_faults)
+    world.suite.platform.provider = fake(node_faults=node_faults)
     nodes.NODE_PREPARATIONS["a pod of the website"](world)
     machine = world.things.get(nodes.TargetNode)
     assert (machine.name, machine.missing_workloads, list(machine.pods)) == ("three", [], ["front", "server"])

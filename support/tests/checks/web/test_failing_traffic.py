@@ -18,7 +18,7 @@ from holdfast.facts.folders import RUN_DIR_VARIABLE, results_dir
 from holdfast.faults.pods import PodDeleted
 from holdfast.faults.releases import RolloutFault
 from holdfast.observer.agent import ramp, runs
-from holdfast.observer.observer import Observer
+from holdfast.observer.in_cluster import ClusterObserver
 from holdfast.observer.plan import HttpProbe, ProbePlan
 from holdfast.runner import lifecycle
 from holdfast.scenario import traffic
@@ -79,7 +79,7 @@ class Site:
         text = PROFILE.replace("notes:8000", f"127.0.0.1:{self.port}").replace("[front, server]", "[server]")
         world = world_of(self.folder, self.home, text)
         world.suite.limits = Limits(at_rest=5.0, warm_up=WITHIN_S)
-        world.installation._observer = lambda: Observer(self.home.as_cluster())
+        world.installation._observer = lambda: ClusterObserver(self.home.as_cluster())
         self.worlds.append(world)
         return world
 

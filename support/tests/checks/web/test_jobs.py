@@ -106,6 +106,8 @@ def world_of(monkeypatch):
             monkeypatch.setattr(module, "attach_caveat", queue.caveats.append)
         system = fake(
             namespace="x",
+            the=lambda *_: fake(ready_pods=lambda: [fake(name="old")], fault_target=lambda pods: fake(pods=pods)),
+            platform=fake(faults=fake(lose_all=lambda *_: None)),
             parts=fake(ready_pods=lambda _: [fake(name="old")], pod_objects=queue.pod_objects),
             cluster=fake(now=lambda: EPOCH + timedelta(seconds=queue.now)),
             profile=fake(entry=lambda _: fake(container=""), namespace_of=lambda _: "shop"),

@@ -21,7 +21,7 @@ from holdfast.checks.workloads import fault_window, rollout
 from holdfast.kube.rollouts import rollout_downtime_cause
 from holdfast.observer.agent.runs import AgentRuns
 from holdfast.observer.agent.server import AgentServer
-from holdfast.observer.observer import Observer
+from holdfast.observer.in_cluster import ClusterObserver
 from holdfast.scenario.traffic import traffic_guard
 from holdfast.scenario.world import World
 from holdfast.verdicts import own_load
@@ -87,7 +87,7 @@ def world(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[World]:
     with running_http_server(Site, None) as port:
         text = PROFILE.replace("notes:8000", f"127.0.0.1:{port}").replace("[front, server]", "[server]")
         made = world_of(tmp_path, home, text)
-        made.installation._observer = lambda: Observer(home.as_cluster())  # type: ignore[assignment]
+        made.installation._observer = lambda: ClusterObserver(home.as_cluster())  # type: ignore[assignment]
         looking = made.installation.customers("looking at pages")
         traffic_guard.start_traffic(
             made,

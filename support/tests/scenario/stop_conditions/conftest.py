@@ -6,6 +6,7 @@ from collections.abc import Iterator
 
 import pytest
 
+from holdfast.observer.in_cluster import ClusterObserver
 from holdfast.observer.observer import Observer
 from support.tests.fakes.kubelet_fake import forwarding_api_server, real_agent
 from support.tests.marks import marks_tests
@@ -25,4 +26,4 @@ def observer(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Observer]:
     """A client for a real observer process behind a fake API server."""
     folder = tmp_path_factory.mktemp("observer")
     with real_agent(folder) as port, forwarding_api_server(port, folder) as api:
-        yield Observer(api.cluster)
+        yield ClusterObserver(api.cluster)

@@ -8,6 +8,7 @@ import pytest
 
 from holdfast.scenario.guards.stop_conditions import StopConditions
 from support.tests.controls.control import fake
+from support.tests.fakes.platforms import on_cluster
 from support.tests.scenario.stop_conditions.test_stop_readings import home, profile_of
 
 TOKEN = {"token": "watch/token"}
@@ -26,6 +27,6 @@ TOKEN = {"token": "watch/token"}
 )
 def test_plain_http_with_credentials_needs_an_opt_out(condition: dict[str, Any], is_refused: bool) -> None:
     observer = fake(agents=lambda: ["agent"], ask_dns=lambda _: [])
-    tripped = StopConditions(profile_of(errors=condition), home().as_cluster(), lambda: observer).prepare()
+    tripped = StopConditions(profile_of(errors=condition), on_cluster(home().as_cluster()), lambda: observer).prepare()
     assert (tripped is not None) == is_refused
     assert not tripped or "`verify: false`" in f"{tripped.words} {tripped.detail}"

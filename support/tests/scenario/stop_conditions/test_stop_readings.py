@@ -21,6 +21,7 @@ from holdfast.scenario.guards import stop_conditions
 from holdfast.scenario.guards.stop_conditions import StopConditions
 from support.tests.fakes.certificates import issue, running_http_server
 from support.tests.fakes.faults_fakes import FakeCluster
+from support.tests.fakes.platforms import on_cluster
 from support.tests.journeys.shop import ShopResponse, running_shop
 from support.tests.runner.test_profile_trial import PLATFORM, fitting
 from support.tests.scenario.stop_conditions.prometheus import Prometheus
@@ -42,7 +43,7 @@ def home() -> FakeCluster:
 
 
 def read(observer: Any, within: float = PATIENT_S, **condition: Any) -> TrippedCondition | None:
-    conditions = StopConditions(profile_of(errors=condition), home().as_cluster(), lambda: observer, within)
+    conditions = StopConditions(profile_of(errors=condition), on_cluster(home().as_cluster()), lambda: observer, within)
     return conditions.prepare() or conditions.read()
 
 
@@ -109,7 +110,7 @@ def test_any_series_over_the_limit_or_a_missing_value_stops_the_run(
         (
             "private",
             {"token": "watch/gone"},
-            "could not be read: the Secret key watch/gone in shop is missing or empty",
+            "could not be read: the credential watch/gone was not found",
         ),
     ],
 )
@@ -223,7 +224,7 @@ def read_through(http: Any, answer_s: float, travel_s: float) -> TrippedConditio
     cluster, observer = home(), MagicMock(agents=lambda: [MagicMock(http=http)])
     cluster.travel_s = travel_s
     conditions = StopConditions(
-        profile_of(page={"url": "http://shop/"}), cluster.as_cluster(), lambda: observer, answer_s
+        profile_of(page={"url": "http://shop/"}), on_cluster(cluster.as_cluster()), lambda: observer, answer_s
     )
     return conditions.prepare() or conditions.read()
 

@@ -27,6 +27,7 @@ from holdfast.observer.observer import Observer
 from holdfast.scenario.guards.stop_conditions import StopConditions
 from holdfast.stores.redis.faults import ClientsPaused
 from support.tests.fakes.faults_fakes import FakeCluster, Sweep, shop
+from support.tests.fakes.platforms import on_cluster
 from support.tests.scenario.stop_conditions.prometheus import Prometheus
 from support.tests.scenario.stop_conditions.test_stop_readings import PATIENT_S, profile_of
 
@@ -99,7 +100,7 @@ def test_a_real_prometheus_ends_a_fault_in_the_background(
     metrics.set("waiting", 1)
     profile = profile_of(waiting={"url": metrics.url, "query": "last_over_time(waiting[1h])", "above": 5})
     cluster, fault = shop().as_cluster(), Lasting()
-    watch = StopMonitor(StopMarker(tmp_path), StopConditions(profile, cluster, lambda: observer, PATIENT_S))
+    watch = StopMonitor(StopMarker(tmp_path), StopConditions(profile, on_cluster(cluster), lambda: observer, PATIENT_S))
     FaultRunner(cluster, MagicMock(), "run", stop=watch).inject(fault)
     assert fault.on
     metrics.set("waiting", 9)

@@ -47,7 +47,8 @@ def before_scenario(context, scenario):
         StopMarker(results_dir()).remove()
     conditions = None if "other" in scenario.tags else SimpleNamespace(prepare=tuple, read=read)
     watch = stop.StopMonitor(StopMarker(results_dir()), conditions)
-    context.suite = MagicMock(initial_configs={"": ""}, cluster=SimpleNamespace(mutations=[]), stop=watch)
+    platform = MagicMock(changes=[], runs_on_this_host=False)
+    context.suite = MagicMock(initial_configs={"": ""}, platform=platform, stop=watch)
     context.suite.check_lease = watch.raise_if_stopped
     context.world = context.holdfast_world = lifecycle.begin_scenario(context.suite, set(map(str, scenario.tags)))
 """

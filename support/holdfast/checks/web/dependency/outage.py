@@ -8,15 +8,13 @@ from typing import cast
 
 from holdfast.base.errors import Unknown
 from holdfast.checks.silence import UnreachableDependency
-from holdfast.checks.web.dependency.destinations import destination_of
 from holdfast.checks.web.pages import BROWSER_HEADERS, open_page, page_problem
 from holdfast.checks.web.site import SiteInstallation
 from holdfast.faults import means
-from holdfast.faults.node_agent.dependency import DependencyDisturbed
 from holdfast.observer.plan import MAX_PROBE_RUN_S, HttpProbe, ProbePlan
 from holdfast.profiles import Profile
 from holdfast.scenario.incident import inject
-from holdfast.scenario.injection.disturbances import job_settings
+from holdfast.scenario.injection.disturbances import network_of
 from holdfast.scenario.injection.hits import Hit, Whom
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import Pod
@@ -60,13 +58,13 @@ def disturb(world: World, name: str, seconds: float, delay_s: float | None = Non
         raise Unknown("a delay of 0 seconds has no effect: use a longer one")
     system = world.installation
     name = used_dependency(system.profile, name)
-    settings = job_settings(system)
+    network = network_of(system)
     pods: list[Pod] = []
     for workload in calling_workloads(system, name):
         pods.extend(system.parts.ready_pods(workload))
     if not pods:
         raise Unknown(f"the website has no ready pod that could call {name}")
-    destination = destination_of(system, name)
+    destination = network.destination(system.profile, name)
 
     if traffic := world.find_traffic():
         if system.profile.addresses_used_by(system.profile.site):
@@ -76,7 +74,7 @@ def disturb(world: World, name: str, seconds: float, delay_s: float | None = Non
             _start_independent_page(cast(SiteInstallation, system), traffic)
     world.things.put(UnreachableDependency(f'dependency "{name}"', has_proven_calls=True, is_slow=bool(delay_s)))
     names = [pod.name for pod in pods]
-    fault = DependencyDisturbed(settings, system.namespace, names, seconds, destination, float(delay_s or 0))
+    fault = network.disturb_calls(system.profile, names, seconds, system.run, destination, float(delay_s or 0))
     inject(world, fault, pods)
     if traffic and traffic.specification.response_timeout_s:
         # Patient traffic is light. If it backed off from slow answers, it would hide that they use up the workers.

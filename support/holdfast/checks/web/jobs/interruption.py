@@ -14,13 +14,12 @@ from holdfast.checks.web.jobs.watch import BackgroundJob, JobTracker, background
 from holdfast.checks.workloads import rollout
 from holdfast.facts.caveats import attach_caveat
 from holdfast.faults import means
-from holdfast.faults.crashes import PodsKilled
 from holdfast.faults.crashes.sigkill import KILLED
 from holdfast.kube import Json
 from holdfast.scenario.injection.hits import Hit, Whom
 from holdfast.scenario.injection.injector import injector, warm_up
 from holdfast.scenario.platform.installation import Installation
-from holdfast.scenario.platform.workloads import Pod, only_namespace
+from holdfast.scenario.platform.workloads import Pod, PodLoss, Workload
 from holdfast.scenario.world import World
 
 _JOB_START_MARGIN_S = 3.0  # beyond the pause between two jobs, until the next one runs
@@ -77,13 +76,15 @@ class _RunningJobsMarker:
 def kill_workers(world: World) -> WorkerInterruption:
     """Kill all workers at once, because a website seldom reveals which of them is running a job."""
     jobs, system = world.things.get(JobTracker), world.installation
-    namespace = only_namespace(map(system.profile.namespace_of, jobs.background.workers))
     warm_up(world)
+    workers = [system.the(Workload, name) for name in jobs.background.workers]
+    targets = [worker.fault_target(worker.ready_pods()) for worker in workers]
     pods: list[Pod] = []
-    for name in jobs.background.workers:
-        pods.extend(system.parts.ready_pods(name))
+    for target in targets:
+        pods.extend(target.pods)
+    fault = system.platform.faults.lose_all(targets, PodLoss.KILL)
     marker = _RunningJobsMarker(jobs)
-    injector(world).inject_once(PodsKilled(namespace, [pod.name for pod in pods]), pods, [marker, jobs.traffic.run])
+    injector(world).inject_once(fault, pods, [marker, jobs.traffic.run])
     return WorkerInterruption(SYSTEM_CLOCK.now(), [job for job in marker.running if job.undone >= marker.marks[-1]])
 
 

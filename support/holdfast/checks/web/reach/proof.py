@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 from collections.abc import Sequence
 from concurrent.futures import ThreadPoolExecutor
 
@@ -14,7 +15,7 @@ from holdfast.checks.web.visitors import PageTraffic
 from holdfast.facts.attach import attach_text
 from holdfast.facts.inferences import attach_inference
 from holdfast.journeys.repeated import JourneyTraffic
-from holdfast.kube import Json
+from holdfast.kube import ApiError, Json
 from holdfast.scenario.guards.pod_data.scan import exec_output
 from holdfast.scenario.injection.disturbances import observers_on
 from holdfast.scenario.injection.injector import warm_up
@@ -47,11 +48,13 @@ def pods_with_traffic(world: World, workload: Workload) -> list[Pod]:
     candidates = routing.candidates
     if routing.is_uneven and len(pods) > 1:
         activity, requests = _measure_tcp_activity(world, system, name, pods)
-        if receivers := proven_receivers(activity, requests, observers_on(system, [world.traffic.run.node])):
+        observers = [] if system.platform.why_not_kubernetes else observers_on(system, [world.traffic.run.node])
+        if receivers := proven_receivers(activity, requests, observers):
             attach_text("Pods that receive the test traffic", "\n".join(receivers.values()))
             return [pod for pod in pods if pod.name in receivers]
         candidates = _inferred_receivers(name, routing, activity, requests)
-    attach_inference(f'The chosen pod of "{name}" received test requests', "its readiness and EndpointSlices")
+    evidence = "its readiness" if system.platform.why_not_kubernetes else "its readiness and EndpointSlices"
+    attach_inference(f'The chosen pod of "{name}" received test requests', evidence)
     return candidates
 
 
@@ -115,6 +118,14 @@ def _measure_tcp_activity(
 
 def _read_tcp_states(system: Installation, name: str) -> dict[str, TcpState]:
     """Return the TCP counters of each pod of the named workload. Pods that cannot be read are left out."""
+    if system.platform.why_not_kubernetes:
+        outputs = {}
+        for instance in system.parts.ready_pods(name):
+            with contextlib.suppress(ApiError):
+                outputs[instance.name] = parse_tcp_state(
+                    system.platform.exec(system.namespace, instance.name, COMMAND).stdout
+                )
+        return {instance: state for instance, state in outputs.items() if state}
 
     def read(pod: Json) -> TcpState | None:
         for container in pod["spec"]["containers"]:  # they share one network, so any with `cat` will do

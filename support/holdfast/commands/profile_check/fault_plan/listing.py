@@ -31,11 +31,13 @@ from holdfast.language.grammar import is_disruptive
 from holdfast.language.own_steps import registry
 from holdfast.language.spelling import spelling_variants
 from holdfast.observer.observer import Observer
+from holdfast.platforms.base import Platform
 from holdfast.profiles import Profile
 from holdfast.profiles.systems import systems_in
 from holdfast.runner.dry_runs import DryRuns
 from holdfast.runner.feature_targets import FeatureTarget, substitute_store
 from holdfast.runner.installations import installation_for
+from holdfast.runner.kubernetes_platform import KubernetesPlatform
 from holdfast.runner.tags import promise_ids
 from holdfast.scenario.injection.hits import NODE_TARGETS, Hit, Whom
 from holdfast.scenario.suite import Lazy, Suite
@@ -44,7 +46,8 @@ from holdfast.scenario.world import Things, World
 _MAX_ENTRIES = 8  # stores and websites listed without --full; each needs a few execs in its pods
 _MAX_WORKLOADS = 16  # per store or website
 _BATCH_TIMEOUT_S = 60.0  # a healthy cluster takes a few seconds
-_WHOLE_PROFILE = "scenarios about the whole profile"
+WHOLE_PROFILE = "scenarios about the whole profile"
+HEADING = "Faults, with longest duration, mechanism and targets (a run rejects any fault that exceeds these):"
 _WIDTH = 120  # of the lists of pods
 
 Findings = Mapping[str, Sequence[Finding]]
@@ -52,7 +55,7 @@ Row = tuple[str, str, str]  # the longest duration, the mechanism, the targets
 
 
 @dataclass(slots=True)
-class _Plan:
+class FaultPlan:
     """The faults of one store or website, or of the scenarios about the whole profile."""
 
     world: World
@@ -84,18 +87,17 @@ def add_fault_list(
         by_entry.setdefault(target.entry, []).append((target, scenario))
     entries = sorted(by_entry, key=bool)  # a team's own scenarios are never among those that are left out
     listed, omitted = (entries, []) if full else (entries[:_MAX_ENTRIES], entries[_MAX_ENTRIES:])
-    get_observer = (lambda: observer) if isinstance(observer, Observer) else _raise_unavailable
-    suite = Suite(settings_from(), profile, cluster, platform, Limits(), Lazy(get_observer), Lazy(_raise_unavailable))
+    suite = suite_for_listing(profile, KubernetesPlatform(cluster, platform), observer)
     with vocabulary.temporary_scope(scope_of(profile)):
-        plans = {entry: _plan_faults(suite, entry, by_entry[entry], checked.findings) for entry in listed}
-    lines = ["Faults, with longest duration, mechanism and targets (a run rejects any fault that exceeds these):"]
+        plans = {entry: plan_faults(suite, entry, by_entry[entry], checked.findings) for entry in listed}
+    lines = [HEADING]
     for first in range(0, len(listed), _MAX_ENTRIES):
         batch = listed[first : first + _MAX_ENTRIES]
         tasks = {entry: partial(_render_plan, plans[entry], checked.primaries, dry, full=full) for entry in batch}
         for entry, rendered in call_concurrently(tasks, extend_timeout(_BATCH_TIMEOUT_S)).items():
             if isinstance(rendered, ApiError):
                 remedy = ". On a slow cluster, set HOLDFAST_PATIENCE=3." if isinstance(rendered, Unreachable) else ""
-                lines.append(f"  {entry or _WHOLE_PROFILE}: its faults could not be listed ({rendered}){remedy}")
+                lines.append(f"  {entry or WHOLE_PROFILE}: its faults could not be listed ({rendered}){remedy}")
             else:
                 lines += rendered
     if omitted:
@@ -126,7 +128,13 @@ def add_fault_list(
     )
 
 
-def _spared_workloads(plans: Sequence[_Plan]) -> set[str]:
+def suite_for_listing(profile: Profile, platform: Platform, observer: Observer | str) -> Suite:
+    """Return a `Suite` that can neither start an observer nor inject a fault."""
+    get_observer = (lambda: observer) if isinstance(observer, Observer) else _raise_unavailable
+    return Suite(settings_from(), profile, platform, Limits(), Lazy(get_observer), Lazy(_raise_unavailable))
+
+
+def _spared_workloads(plans: Sequence[FaultPlan]) -> set[str]:
     """Return the workloads that only skipped faults aim at, or none if some fault could reach any pod."""
     skipped: set[str] = set()
     reached: set[str] = set()
@@ -146,7 +154,7 @@ def _spared_workloads(plans: Sequence[_Plan]) -> set[str]:
     return skipped - reached
 
 
-def _skip_reasons(plan: _Plan) -> list[str]:
+def _skip_reasons(plan: FaultPlan) -> list[str]:
     """Return, for each scenario of the plan, why a run would skip its fault, or "" if it would not."""
     denied = dict(plan.mechanisms.denied) if plan.mechanisms else {}
     return [next((denied[hit] for hit in hits if hit in denied and not hit.only), "") for hits in plan.hits]
@@ -164,11 +172,13 @@ def _raise_unavailable() -> NoReturn:
     raise Unknown("holdfast cannot install the observer or inject a fault while it only lists faults")
 
 
-def _plan_faults(suite: Suite, entry: str, scenarios: Sequence[tuple[FeatureTarget, Any]], findings: Findings) -> _Plan:
+def plan_faults(
+    suite: Suite, entry: str, scenarios: Sequence[tuple[FeatureTarget, Any]], findings: Findings
+) -> FaultPlan:
     """Collect the faults that the steps of these scenarios declare for one profile entry, without running them."""
     world = World(suite, "check", entry)
     system = world.installation = installation_for(world)
-    plan, find_match = _Plan(world), cache(_find_step_match)
+    plan, find_match = FaultPlan(world), cache(_find_step_match)
     for target, scenario in scenarios:
         system.store_names_by_noun, world.things = {}, Things()  # reset what the previous scenario has set
         tags = set(map(str, scenario.effective_tags))
@@ -228,7 +238,7 @@ def _find_step_match(kind: str, step_text: str, file: str) -> Any:
     return next(filter(None, map(registry.find_match, steps)), None)
 
 
-def _render_plan(plan: _Plan, primaries: Mapping[str, str], dry: DryRuns | None, *, full: bool) -> list[str]:
+def _render_plan(plan: FaultPlan, primaries: Mapping[str, str], dry: DryRuns | None, *, full: bool) -> list[str]:
     """Return the printed lines for one store or website: its pods, then a table of faults under each step."""
     system, platform = plan.world.installation, plan.world.suite.platform
     if system.subject in primaries:  # within a scenario, the store has a generic name such as "database"
@@ -247,11 +257,11 @@ def _render_plan(plan: _Plan, primaries: Mapping[str, str], dry: DryRuns | None,
         for duration, mechanism, _ in rows[key]:
             duration_width = max(duration_width, len(duration))
             mechanism_width = max(mechanism_width, len(mechanism))
-    lines = [f"  {system.subject or _WHOLE_PROFILE}, in the namespace {system.namespace}"]
+    lines = [f"  {system.subject or WHOLE_PROFILE}, in the namespace {system.namespace}"]
     for line in _pod_lines(plan, targets, node_targets):
         lines += textwrap.wrap(line, _WIDTH, initial_indent=" " * 4, subsequent_indent=" " * 8, break_on_hyphens=False)
     for key, promises in plan.promises.items():
-        lines.append(f"    {_with_promise_ids(key[0], promises)}")
+        lines.append(f"    {with_promise_ids(key[0], promises)}")
         for duration, mechanism, target in rows[key]:
             lines.append(f"        {duration:<{duration_width}}  {mechanism:<{mechanism_width}}  {target}")
         if codes := sorted(plan.blocking_codes[key]):
@@ -262,13 +272,11 @@ def _render_plan(plan: _Plan, primaries: Mapping[str, str], dry: DryRuns | None,
             f"    No declared targets; these may hit any pod of the profile{nodes}, "
             f"for up to {MAX_FAULT_DURATION_S:g} s:"
         )
-        lines += [
-            f"        {_with_promise_ids(step_text, promises)}" for step_text, promises in plan.undeclared.items()
-        ]
+        lines += [f"        {with_promise_ids(step_text, promises)}" for step_text, promises in plan.undeclared.items()]
     return lines
 
 
-def _pod_lines(plan: _Plan, targets: Targets, node_targets: NodeTargets) -> list[str]:
+def _pod_lines(plan: FaultPlan, targets: Targets, node_targets: NodeTargets) -> list[str]:
     """Return lines that list the pods of each workload, node and zone that the plan's faults may hit."""
     hits: list[Hit] = []
     for _, step_hits in plan.promises:
@@ -290,7 +298,7 @@ def _pod_lines(plan: _Plan, targets: Targets, node_targets: NodeTargets) -> list
     ]
 
 
-def _with_promise_ids(step_text: str, promises: set[str]) -> str:
+def with_promise_ids(step_text: str, promises: set[str]) -> str:
     """Return the step's text, prefixed with the sorted promise ids."""
     return f"{' '.join(sorted(promises))}: {step_text}"
 

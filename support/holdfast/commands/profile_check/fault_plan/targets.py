@@ -77,4 +77,6 @@ def alternatives_suffix(names: str) -> str:
 
 
 def _pod_with_node(pod: Pod) -> str:
+    if pod.started:  # a container, which has no node
+        return pod.name
     return f"{pod.name} on {pod.node or 'no node yet'}"

@@ -61,18 +61,22 @@ class NodeAgentServer:
         This is single-threaded, because only the thread that has attached with ptrace can detach.
         """
         listener.settimeout(_TICK_S)
-        while time.monotonic() < self._exits_at:
-            if time.monotonic() >= self._expires_at:
-                self.end()
-            for effect in self._effects.values():
-                if hasattr(effect, "tend"):
-                    effect.tend()
+        while self.tend():
             with contextlib.suppress(TimeoutError, ConnectionError), listener.accept()[0] as connection:
                 connection.settimeout(1.0)
-                response = self._handle_request(connection.recv(16).decode())
+                response = self.handle_request(connection.recv(16).decode())
                 connection.sendall(json.dumps(response).encode())
 
-    def _handle_request(self, request: str) -> dict[str, Any]:
+    def tend(self) -> bool:
+        """End the fault if it has expired, and do its periodic work. Return False once it is time to exit."""
+        if time.monotonic() >= self._expires_at:
+            self.end()
+        for effect in self._effects.values():
+            if hasattr(effect, "tend"):
+                effect.tend()
+        return time.monotonic() < self._exits_at
+
+    def handle_request(self, request: str) -> dict[str, Any]:
         """Carry out a "begin", "proof" or "end" request, and return the response."""
         if request == "end":
             self.end()

@@ -66,9 +66,13 @@ class ContainerFreeze:
                 time.sleep(0.002)
         self._frozen = list(self._attached)
 
+    def list_pids(self) -> list[int]:
+        """Return the processes to freeze."""
+        return kernel.cgroup_pids(self._container)
+
     def _list_thread_ids(self) -> list[int]:
         thread_ids: list[int] = []
-        for pid in kernel.cgroup_pids(self._container):
+        for pid in self.list_pids():
             with contextlib.suppress(OSError):
                 thread_ids += [int(task.name) for task in (PROC / str(pid) / "task").iterdir()]
         return thread_ids

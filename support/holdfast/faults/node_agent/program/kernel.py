@@ -12,6 +12,7 @@ from pathlib import Path
 
 LIBC = ctypes.CDLL(None, use_errno=True)
 PROC = Path("/proc")
+OWN = "self"  # in place of a pod's UID or a container's id: the network and the files of this process
 REQUEST, ACK, EXCL, CREATE, APPEND, DUMP = 0x1, 0x4, 0x200, 0x400, 0x800, 0x300  # flags of a netlink message
 _ERROR, _DONE = 2, 3  # types of netlink messages
 _NESTED = 0x8000
@@ -41,6 +42,8 @@ def cgroup_pids(identity: str) -> list[int]:
     """Return the PIDs of the live processes whose cgroup is named after this pod UID or container id."""
     if not identity:
         return []
+    if identity == OWN:
+        return [os.getpid()]
     spellings = (identity, identity.replace("-", "_"))  # the second is systemd's
     pids: list[int] = []
     for pid in sorted(int(entry.name) for entry in PROC.iterdir() if entry.name.isdigit()):
@@ -70,6 +73,8 @@ class NetworkNamespace:
 
         It is identified by the pod's address, because a pod may run nested containers with namespaces of their own.
         """
+        if uid == OWN:
+            return cls(OWN)
         node_inode = (PROC / "1/ns/net").stat().st_ino
         pids = cgroup_pids(uid)
         for pid in pids:

@@ -60,7 +60,7 @@ class ConnectionTester:
         """Find a socket identity whose connections to the endpoint leave the pod, or None if all are proxied."""
         for caller in self._candidate_identities():
             with self.timed_connection(endpoint, caller) as (connection, elapsed):
-                if elapsed is None or not self._is_accepted_locally(connection):
+                if elapsed is None or endpoint[0].startswith("127.") or not self._is_accepted_locally(connection):
                     return PacketRoute(endpoint, caller, elapsed is not None)
         return None
 

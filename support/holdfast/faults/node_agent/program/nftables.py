@@ -30,6 +30,7 @@ from holdfast.faults.node_agent.program.kernel import (
 # - share: the fraction of matching packets to drop, from 0 to 1.
 # - addresses: the remote addresses; all if absent.
 # - own_ports, other_ports: the local and the remote TCP and UDP ports; all if absent.
+# - loopback: true if the table also applies to the loopback device, on which Docker's DNS server listens.
 Rule = Mapping[str, Any]
 
 DROPPED, SEEN, CALLS = "dropped", "seen", "calls"  # the chains that have packet counters
@@ -64,8 +65,9 @@ class Table:
         content = [self._chain_message(direction, hook) for direction, hook in _HOOKS.items()]
         content += [self._chain_message(DROPPED), self._chain_message(SEEN)]
         content.append(self._rule_message(DROPPED, _expression("counter"), _verdict(_DROP)))
-        for direction, key in _DEVICE.items():
-            content.append(self._rule_message(direction, _match_meta(key, _LOOPBACK), _verdict(_ACCEPT)))
+        if not any(rule.get("loopback") for rule in rules):
+            for direction, key in _DEVICE.items():
+                content.append(self._rule_message(direction, _match_meta(key, _LOOPBACK), _verdict(_ACCEPT)))
         # Allow neighbour discovery, without which the exempt addresses could not be reached either.
         is_icmpv6 = _match_meta(_L4PROTO, bytes([socket.IPPROTO_ICMPV6]))
         content.extend(self._rule_message(direction, is_icmpv6, _verdict(_ACCEPT)) for direction in _HOOKS)

@@ -88,7 +88,7 @@ _SAME_POD = re.compile(r"//(localhost|127\.0\.0\.1|unix)")
 _TELEMETRY_IMAGE = re.compile(r"filebeat|fluent|vector|promtail|alloy|opentelemetry|otel|datadog")
 _NODE_KEYS = ("kubernetes.io/hostname", "metadata.name")
 # Caches, Celery's timetable, NSS certificate stores and Fluent Bit's offsets; and prometheus_client's counters.
-_REBUILT_FILE = re.compile(
+REBUILT_FILE = re.compile(
     r"[/._-]cache[/._-]|/(celerybeat-schedule|cert\d|key\d|flb_\w+)\.db$|/(counter|gauge|histogram|summary)_\w*\d\.db$"
 )
 
@@ -276,7 +276,7 @@ class PodDataAssessor:
             else:
                 holds_data = path in scanned
             if not path.endswith("/"):
-                is_rebuilt = bool(_REBUILT_FILE.search(f"/{path}"))
+                is_rebuilt = bool(REBUILT_FILE.search(f"/{path}"))
             elif folder := next(filter(path.startswith, configured_folders), ""):
                 is_rebuilt = is_scratch_folder(path.replace(folder, "/", 1), None)
             else:

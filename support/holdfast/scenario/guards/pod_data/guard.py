@@ -2,23 +2,52 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping
+from collections.abc import Collection
 from dataclasses import dataclass, field
-from functools import cache
+from typing import Protocol
 
-from holdfast.base.errors import Unknown
 from holdfast.facts.caveats import attach_caveat
 from holdfast.faults.base import Fault
 from holdfast.faults.means import effects_of
 from holdfast.faults.releases import RolloutFault
 from holdfast.faults.sizes import ReplicasSet
-from holdfast.findings.finding import Finding
-from holdfast.kube import Json, NotFound
-from holdfast.kube.workloads import mounts_only_ephemeral
-from holdfast.scenario.guards.decisions import blocking_categories_for_application, may_restart
-from holdfast.scenario.guards.pod_data.evidence import POD_VOLUMES, Application, PodDataAssessor, Storage, storage_of
-from holdfast.scenario.platform.workloads import Workload, WorkloadReader, read_pod
+from holdfast.findings.finding import Finding, Stops
+from holdfast.platforms.compose.faults.builder import ComposeFaults
+from holdfast.scenario.guards.decisions import blocking_categories_for_application
+from holdfast.scenario.guards.pod_data.evidence import PodData
+from holdfast.scenario.guards.pod_data.on_compose import ContainerDataLocator
+from holdfast.scenario.guards.pod_data.on_kubernetes import PodDataLocator
+from holdfast.scenario.platform.workloads import Workload
 from holdfast.scenario.world import World
+
+
+class DataLocator(Protocol):
+    """Knows where a platform's instances keep data, and what a fault does to it. `name` is an entry of the profile."""
+
+    def assess(self, name: str) -> PodData:
+        """Find the data inside an application's instances that a fault could erase."""
+
+    def application_stops(
+        self, fault: Fault, name: str, pods: Collection[str], nodes: Collection[str]
+    ) -> Collection[Stops]:
+        """Return the categories of an application's findings that forbid a fault on these pods and nodes."""
+
+    def may_restart_store(self, fault: Fault, name: str) -> bool:
+        """Return whether the fault may restart the server of a member that it hits."""
+
+    def restart_erases_store(self, fault: Fault, name: str, store: Workload) -> bool:
+        """Return whether the fault may erase a store's data by restarting its members."""
+
+    def volatile_store_data(self, store: Workload) -> list[Finding]:
+        """Return findings about data that a restart erases, beyond those of the store's own rules."""
+
+
+def data_locator(world: World) -> DataLocator:
+    """Return the `DataLocator` for the scenario's platform and the whole profile."""
+    platform, profile = world.installation.platform, world.suite.profile
+    if isinstance(platform.faults, ComposeFaults):
+        return ContainerDataLocator(platform.faults.project, profile)
+    return PodDataLocator(platform.cluster, profile)
 
 
 @dataclass(slots=True)
@@ -45,7 +74,7 @@ def data_at_risk(world: World, name: str) -> list[Finding]:
         return []
     assessed = _findings_cache(world)
     if name not in assessed.findings:
-        data = _create_assessor(world, profile.namespace_of(name)).assess(name)
+        data = data_locator(world).assess(name)
         assessed.findings[name] = data.at_risk
         for pod in sorted(data.unfinished_pods):
             attach_caveat(f"The search for data in {pod} did not finish, so it may have missed some.")
@@ -57,48 +86,13 @@ def erased_from_application(
 ) -> list[Finding]:
     """Return the findings about an application's data that a fault on these pods and nodes would erase."""
     profile = world.suite.profile
-    entry = profile.workloads[name]
     if _resizes_or_releases(world, fault, name):
         return data_at_risk(world, name)
     effects = effects_of(fault)
     if not effects.harms_pod or profile.may_lose_data(name):
         return []
-    # A pod's name begins with that of its workload, which Kubernetes may shorten. This saves a query per workload.
-    prefixes = tuple(workload[:40] for workload in entry.names)
-    if not (nodes or entry.owner or any(pod.startswith(prefixes) for pod in pods)):
-        return []
-    bodies = WorkloadReader(world.installation.cluster, profile).pod_objects(name)
-    hit = [pod for pod in bodies if pod["metadata"]["name"] in pods or pod["spec"].get("nodeName") in nodes]
-    if not hit:
-        return []
-    stops = blocking_categories_for_application(
-        effects, entry, restarts_container=any(restarts_container(fault, pod) for pod in hit)
-    )
+    stops = data_locator(world).application_stops(fault, name, pods, nodes)
     return [finding for finding in data_at_risk(world, name) if finding.rule.stops in stops] if stops else []
-
-
-def restarts_container(fault: Fault, pod: Json, name: str | None = None) -> bool:
-    """Return whether a fault may restart the pod's container of this name, or without a name any of its containers."""
-    blocks_kubelet = not getattr(fault, "probed", True)
-    return may_restart(effects_of(fault), pod, fault.seconds, name, blocks_kubelet=blocks_kubelet)
-
-
-def restart_erases_store(fault: Fault, store: Workload, pod: Json) -> bool:
-    """Return whether a fault may erase a store's data by restarting its container.
-
-    That happens if the data is in the container's own file system. An emptyDir would survive the restart.
-    """
-    name = store.entry.container
-    if not (restarts_container(fault, pod, name) and mounts_only_ephemeral(pod, name)):
-        return False
-    server = Application(pod["spec"], name, [pod])
-    if not server.mounts(server.main_container, *POD_VOLUMES):
-        return True
-    try:
-        folders = store.data_folders(read_pod(pod))
-    except Unknown:
-        return not server.data_mounts(server.main_container)
-    return any(storage_of(server.spec, server.main_container, folder) is Storage.CONTAINER for folder in folders)
 
 
 def _resizes_or_releases(world: World, fault: Fault, name: str) -> bool:
@@ -113,26 +107,3 @@ def _resizes_or_releases(world: World, fault: Fault, name: str) -> bool:
     ):  # load on a website
         return any(name in site.workloads for site in world.installation.profile.web.values())
     return False
-
-
-def _create_assessor(world: World, namespace: str) -> PodDataAssessor:
-    """Create the object that searches the pods of a namespace for data on ephemeral storage."""
-    cluster = world.installation.cluster
-    profile = world.suite.profile
-    reader = WorkloadReader(cluster, profile)
-
-    @cache
-    def application(name: str) -> Application | None:
-        pods = reader.pod_objects(name)
-        if not pods or not pods[0]["spec"].get("containers"):
-            return None
-        return Application(pods[0]["spec"], profile.entry(name).container, pods)
-
-    @cache
-    def read_data(kind: str, name: str) -> Mapping[str, str]:
-        try:
-            return cluster.get(kind, name, namespace).get("data") or {}
-        except NotFound:  # the reference may be optional
-            return {}
-
-    return PodDataAssessor(namespace, application, read_data, cluster, profile)

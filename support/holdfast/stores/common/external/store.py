@@ -142,7 +142,11 @@ class OutsideStore(Store, ReadsPlaces, RemovesTestData):
 
     def _unreachable_error(self, error: NoAnswer) -> AccessDenied:
         """Build the error for an address that has never responded, with advice on DNS or the firewall."""
-        if addresses := self.addresses():
+        addresses = self.addresses()
+        if self.system.platform.why_not_kubernetes:
+            observation = f"{self.address} does not respond: {error}"
+            remedy = "Check `external.host` and `external.port`. If it has no TLS, set `tls: false` to do without it."
+        elif addresses:
             observation = f"{self.address} ({', '.join(addresses)}) does not respond: {error}"
             remedy = (
                 "If it is up, check `external.port`, and let its firewall or security group admit the pods of the "
@@ -301,14 +305,14 @@ def outside_store_of(world: World, noun: str) -> OutsideStore:
     """Return the external store that a word such as "database" refers to. Raise Skipped if it runs in the cluster."""
     store = find_any_store(world.installation, noun)
     if not isinstance(store, OutsideStore):
-        raise Skipped(f"this applies only to external stores, and the {noun} runs in the cluster")
+        raise Skipped(f"this applies only to external stores, and the {noun} is not one")
     return store
 
 
 def require_primary_at_address(store: Store) -> None:
     """Raise Broken unless every new connection to the store's address reaches the same primary."""
     if not isinstance(store, OutsideStore):
-        raise Skipped(f"this applies only to external stores, and the {store.entry.noun} runs in the cluster")
+        raise Skipped(f"this applies only to external stores, and the {store.entry.noun} is not one")
     one_primary: ComplaintMatcher[list[str]] = without_complaints("one primary on every new connection", list)
     reason = f"The address of the {store.entry.noun} does not point to a single server that accepts writes"
     # No polling: a name that alternates between servers would sooner or later look steady.

@@ -238,7 +238,7 @@ def _call_internal_routes(system: Platform) -> None:
 def _send_forged_messages(system: Platform) -> None:
     """Post well-formed messages that the model has failed to the application, without the services' token."""
     model = orders.wait_for_first_model(system)
-    now = system.cluster.now().isoformat()
+    now = system.platform.now().isoformat()
     forged = [
         messages.progress_message(model.id, "deployment_status", "failure", at=now),
         messages.final_message(model.id, progress.FAILED),

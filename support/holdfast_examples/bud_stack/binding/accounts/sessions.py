@@ -91,7 +91,7 @@ def send_invalid_logins(world: World, table: Any) -> InvalidRequests:
 
 def _token_forger(forge: Callable[[str, str, datetime], str]) -> Callable[[Platform, str], str]:
     """Wrap a function that forges a JWT, so that it gets the signing key and the current time from the platform."""
-    return lambda system, genuine: forge(genuine, system.signing_key or "any", system.cluster.now())
+    return lambda system, genuine: forge(genuine, system.signing_key or "any", system.platform.now())
 
 
 # Table cell -> a function that derives an invalid token from a genuine one.

@@ -37,7 +37,7 @@ _SUMMED_FIELDS = {
 
 def usage_request(system: Platform, person: Person, route: str = LIST_ROUTE, **fields: Any) -> HttpRequest:
     """Build this person's request for the usage since the scenario started. `fields` are added to the body."""
-    since = system.cluster.now() - timedelta(seconds=time.monotonic() - system.scenario_started_at + _MAX_CLOCK_SKEW_S)
+    since = system.platform.now() - timedelta(seconds=time.monotonic() - system.scenario_started_at + _MAX_CLOCK_SKEW_S)
     return system.request_as(person, route, {"from_date": since.isoformat(), "limit": _PAGE_SIZE, **fields})
 
 

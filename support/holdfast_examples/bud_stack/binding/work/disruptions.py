@@ -177,7 +177,7 @@ def steps_started_by_new_pods(system: Platform, earlier_uids: Collection[str]) -
     container = system.profile.entry(CLUSTER_SERVICE).container
     started = []
     for pod in new_pods:
-        for line in system.cluster.logs(system.namespace, pod.name, container).splitlines():
+        for line in system.platform.logs(system.namespace, pod.name, container).splitlines():
             if '"step_started"' in line:
                 event = json.loads(line)
                 started.append((event["workflow_id"], event["step"]))

@@ -38,7 +38,7 @@ def generate_untrusted_certificate(cloud: Cloud, name: str, authority: str = "")
     It is signed by a made-up CA named `authority`, or is self-signed if that is empty.
     """
     key = ec.generate_private_key(ec.SECP256R1())
-    now = cloud.cluster.now()
+    now = cloud.platform.now()
     subject = x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, name)])
     issuer = x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, authority or name)])
     builder = x509.CertificateBuilder(

@@ -78,7 +78,7 @@ class ServerListing(Inspection):
 
 def _read_expected_entry(cloud: Cloud, name: str, address: str) -> Record:
     """Return the fields that the server list should show for a server, based on its agent's environment variables."""
-    result = cloud.cluster.exec(
+    result = cloud.platform.exec(
         cloud.namespace, name, ["printenv", *_SETTINGS], container=cloud.profile.entry(AGENT).container
     )
     if result.code:

@@ -103,7 +103,7 @@ def find_injection_traces(world: World) -> InjectionTraces:
     command = ["sh", "-c", _search_command(cloud)]
     pods_with_file = []
     for pod_name, container in containers:
-        if cloud.cluster.exec(cloud.namespace, pod_name, command, container=container).stdout:
+        if cloud.platform.exec(cloud.namespace, pod_name, command, container=container).stdout:
             pods_with_file.append(pod_name)
     control_path = f"/canary/{cloud.prefix}of-the-suite"
     cloud.send_unrecorded(cloud.http_endpoint(GITHUB).build_request("GET", control_path))

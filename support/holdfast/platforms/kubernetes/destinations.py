@@ -14,28 +14,29 @@ from holdfast.base.errors import Unknown
 from holdfast.faults.node_agent.dependency import Destination
 from holdfast.faults.node_agent.effects import addresses_of
 from holdfast.kube import Cluster, Forbidden, Json, NotFound
+from holdfast.platforms.kubernetes.workloads import WorkloadReader
+from holdfast.profiles import Profile
 from holdfast.profiles.addresses import parse_address
-from holdfast.scenario.platform.workloads import InstallationView
 
 _Endpoint = tuple[str, int]
 _SERVICE_HOST = re.compile(r"(?P<service>[a-z0-9-]+)(\.(?P<namespace>[a-z0-9-]+)(\.svc(\..*)?)?)?")
 _MESH_TUNNEL_PORTS = (4143, 15008)  # Linkerd and Istio's ambient mode carry all calls to a pod through one port
 
 
-def destination_of(system: InstallationView, name: str) -> Destination:
+def destination_of(cluster: Cluster, profile: Profile, name: str) -> Destination:
     """Return where the calls go to an entry of `uses` that is a workload or an address."""
-    if name in system.profile.workloads:
-        return Destination(name, sorted(_workload_endpoints(system, name)))
+    if name in profile.workloads:
+        return Destination(name, sorted(_workload_endpoints(cluster, profile, name)))
     address = parse_address(name)
     backends: set[_Endpoint] = set()
     remedy = ""
     if match := _SERVICE_HOST.fullmatch(address.host):
-        namespace = match["namespace"] or system.namespace
+        namespace = match["namespace"] or profile.cluster.namespace
         try:
-            service = system.cluster.get("services", match["service"], namespace)
+            service = cluster.get("services", match["service"], namespace)
             for port in service["spec"].get("ports") or []:
                 if port["port"] == address.port:
-                    backends |= _backends(_list_slices(system.cluster, namespace), service, port)
+                    backends |= _backends(_list_slices(cluster, namespace), service, port)
         except NotFound:
             pass  # an outside host such as example.org
         except Forbidden:  # under kube-proxy, the address from DNS is enough
@@ -46,11 +47,12 @@ def destination_of(system: InstallationView, name: str) -> Destination:
     return Destination(name, sorted(backends), address.host, address.port, remedy)
 
 
-def _workload_endpoints(system: InstallationView, name: str) -> set[_Endpoint]:
+def _workload_endpoints(cluster: Cluster, profile: Profile, name: str) -> set[_Endpoint]:
     """Return the ports of a workload's pods, and of the Services that lead to them. Raise Unknown without a pod."""
-    entry, namespace = system.profile.entry(name), system.profile.namespace_of(name)
+    entry, namespace = profile.entry(name), profile.namespace_of(name)
+    pods = WorkloadReader(cluster, profile).pod_objects(name)
     endpoints: set[_Endpoint] = set()
-    for pod in system.parts.pod_objects(name):
+    for pod in pods:
         ports = {entry.port, entry.grpc, *_MESH_TUNNEL_PORTS} - {0}
         for container in pod["spec"]["containers"]:
             ports.update(port["containerPort"] for port in container.get("ports", []))
@@ -58,9 +60,9 @@ def _workload_endpoints(system: InstallationView, name: str) -> set[_Endpoint]:
     if not endpoints:
         raise Unknown(f"{the(name)} has no running pod, so it is down before any fault")
 
-    pod_names = {pod.name for pod in system.parts.pods(name)}
-    slices = _list_slices(system.cluster, namespace)
-    for service in system.cluster.list("services", namespace):
+    pod_names = {pod["metadata"]["name"] for pod in pods}
+    slices = _list_slices(cluster, namespace)
+    for service in cluster.list("services", namespace):
         if not _leads_to(slices, service, pod_names):
             continue
         cluster_ips = [address for address in service["spec"].get("clusterIPs", []) if address != "None"]

@@ -1,0 +1,1 @@
+"""What Kubernetes answers as a platform. `runner/kubernetes_platform.py` joins these parts with the frame of a run."""

@@ -1,0 +1,1 @@
+"""Runs the example systems on Docker Compose."""
