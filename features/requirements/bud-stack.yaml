@@ -567,7 +567,7 @@ document:
   prerequisites:
     "Docker, kubectl, Helm 3.x, Python 3.10+":
       ids: [HF-09]
-      how: "Python 3.11 and Docker; holdfast gets kubectl itself, and needs no Helm"
+      how: "Python 3.15 and Docker; holdfast gets kubectl itself, and needs no Helm"
       untested: "Python 3.10, which is not supported"
     k3d: {ids: [HF-09], how: "a k3d cluster, if you ask for one", untested: "holdfast has never run on k3d"}
   quick start:

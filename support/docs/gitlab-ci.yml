@@ -3,7 +3,7 @@
 #   HOLDFAST_KUBECONFIG  of type File: the kubeconfig
 #   HOLDFAST_NOTIFY      masked, optional: the URL of a chat's webhook
 holdfast:
-  image: python:3.11
+  image: python:3.15
   resource_group: holdfast # one run at a time
   timeout: 2h
   script:

@@ -67,7 +67,7 @@ def require_no_live_run(platform: LabProvider, namespace: str = "") -> None:
 def _runs_with_heartbeat(platform: LabProvider, namespace: str) -> list[presence.HeartbeatEntry]:
     try:
         entries = presence.entries(Cluster.connect(platform.kubeconfig, None, _CONNECT_TIMEOUT_S))
-    except (Refusal, ApiError):  # a broken cluster must still be removable
+    except Refusal, ApiError:  # a broken cluster must still be removable
         return []
     return [entry for entry in entries if entry.alive and (not namespace or namespace in entry.namespaces)]
 

@@ -15,7 +15,7 @@ Error = TypeVar("Error", bound=ExplainedError)
 
 
 @contextmanager
-def raises_explained(
+def raises_explained[Error: ExplainedError](
     error_class: type[Error],
     *,
     headline: str = "",

@@ -49,15 +49,15 @@ class ProgramGuard:
         patches.setattr(subprocess.Popen, "__init__", guarded_init)
 
     @pytest.hookimpl(wrapper=True)
-    def pytest_runtest_setup(self, item: pytest.Item) -> Generator[None, None, None]:
+    def pytest_runtest_setup(self, item: pytest.Item) -> Generator[None]:
         yield from self._guard(item)
 
     # Teardown is not guarded: the last test of a file also stops the servers that other tests have started.
     @pytest.hookimpl(wrapper=True)
-    def pytest_runtest_call(self, item: pytest.Item) -> Generator[None, None, None]:
+    def pytest_runtest_call(self, item: pytest.Item) -> Generator[None]:
         yield from self._guard(item)
 
-    def _guard(self, item: pytest.Item) -> Generator[None, None, None]:
+    def _guard(self, item: pytest.Item) -> Generator[None]:
         self._violation = None
         self._active = not marks.may_start_programs(item)
         try:

@@ -45,7 +45,7 @@ def install() -> int:
     # Only an editable install takes the checkout for its workspace. uv's cache would miss a change of the code.
     if Path.cwd() != CHECKOUT:
         sync += ["--no-editable", "--reinstall-package", "holdfast"]
-    variables = {"UV_PYTHON": "3.11", **os.environ, "UV_PROJECT_ENVIRONMENT": str(state_dir / "venv")}
+    variables = {"UV_PYTHON": "3.15", **os.environ, "UV_PROJECT_ENVIRONMENT": str(state_dir / "venv")}
     subprocess.run(sync, env=variables, check=True)
     if packages:  # `holdfast` on PyPI is not ours: what a plugin requires must not replace this one
         (state_dir / "overrides.txt").write_text(f"holdfast @ {CHECKOUT.as_uri()}\n")

@@ -14,7 +14,7 @@ from holdfast.base.matchers.base import explain_mismatch
 T = TypeVar("T")
 
 
-def expect(actual: T, matcher: Matcher[T], reason: str, look_at: str = "") -> None:
+def expect[T](actual: T, matcher: Matcher[T], reason: str, look_at: str = "") -> None:
     """Assert that `actual` matches, and raise Broken if it does not.
 
     `reason` becomes the failure's headline, so write it for a product owner, without a full stop. `look_at` optionally

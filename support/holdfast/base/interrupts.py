@@ -133,7 +133,7 @@ def _parent_of(process: int) -> int | None:
             status = Path(f"/proc/{process}/status").read_text(encoding="utf-8")
             return int(status.partition("\nPPid:")[2].split()[0])
         return int(subprocess.check_output(["ps", "-o", "ppid=", "-p", str(process)], env=_SYSTEM_PATH))
-    except (OSError, subprocess.CalledProcessError):
+    except OSError, subprocess.CalledProcessError:
         return None
 
 

@@ -9,7 +9,7 @@ import time
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import replace
-from typing import Generic, Protocol, TypeVar
+from typing import Protocol, TypeVar
 
 from hamcrest.core.matcher import Matcher
 
@@ -127,7 +127,7 @@ def is_cluster_connection_error(error: BaseException | None) -> bool:
 Observe = Callable[[Deadline], T]
 
 
-def eventually(
+def eventually[T](
     observe: Observe[T],
     matcher: Matcher[T],
     within: float,
@@ -176,7 +176,7 @@ def eventually(
     raise poller.failure(reason, f"waited {poller.elapsed:.1f} s")
 
 
-def throughout(
+def throughout[T](
     observe: Observe[T],
     matcher: Matcher[T],
     during: float,
@@ -251,7 +251,7 @@ def _describe_value(value: object) -> str:
     return "; ".join(dict.fromkeys(parts)) if all(parts) else ""
 
 
-class _Poller(Generic[T]):
+class _Poller[T]:
     """Runs the polls of one wait, and keeps the last value, the last error and a timeline of both."""
 
     def __init__(

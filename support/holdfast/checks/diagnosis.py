@@ -75,7 +75,7 @@ def describe_faults_of_other_runs(system: Installation) -> list[str]:
     """Describe the active faults of other runs in the profile's namespaces or on a node. Return [] if unreadable."""
     try:
         records = intents.read_all(system.cluster)
-    except (ApiError, Skipped):
+    except ApiError, Skipped:
         return []
     others = []
     for record in records:
@@ -100,7 +100,7 @@ def known_causes(system: Installation) -> list[Complaint]:
             if area == "growth":  # without a metrics API, the autoscaling scenarios are skipped, so it is no cause
                 system.cluster.get("apiservices", _METRICS)
             causes += diagnose(system, area).causes
-        except (ApiError, NotInstalled, ObserverError, Skipped, Unknown, ValueError, KeyError):
+        except ApiError, NotInstalled, ObserverError, Skipped, Unknown, ValueError, KeyError:
             continue
     return causes
 

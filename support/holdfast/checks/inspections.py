@@ -68,7 +68,7 @@ def primary_of(name: str) -> LookUp:
     return look_up
 
 
-def inspect(world: World, kind: type[Result], look_up: LookUp) -> Result:
+def inspect[Result](world: World, kind: type[Result], look_up: LookUp) -> Result:
     """Read what a Then step checks, and keep it for steps such as "every answer comes within".
 
     If a When step has already read it, return that result: the scenario has chosen the moment.
@@ -81,7 +81,7 @@ def inspect(world: World, kind: type[Result], look_up: LookUp) -> Result:
     return result
 
 
-def inspect_system(world: World, kind: type[Result], read: Callable[[Installation], Result]) -> Result:
+def inspect_system[Result](world: World, kind: type[Result], read: Callable[[Installation], Result]) -> Result:
     """Call `inspect` with a function that reads from the system under test."""
     return inspect(world, kind, _as_lookup(read))
 

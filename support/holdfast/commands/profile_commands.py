@@ -223,7 +223,7 @@ def _contexts_of(name: str, log: Echo) -> list[str]:
         log(f"The profile {name} could not be loaded ({type(error).__name__}). Reverting faults anyway.")
     try:
         contexts = contexts_in(file_of(name))
-    except (Refusal, UnreadableYaml):
+    except Refusal, UnreadableYaml:
         contexts = []
     if not contexts and not os.environ.get(_CONTEXT_VARIABLE):
         log(f"No context was found in {name}. If the cluster below is not the right one, name it with --context.")

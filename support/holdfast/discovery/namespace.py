@@ -73,7 +73,7 @@ class Namespace:
         """The keys of each Secret, without their values. It is empty if Secrets cannot be listed."""
         try:
             secrets = self.cluster.list("secrets", self.name, fields="type!=helm.sh/release.v1") if self.cluster else []
-        except (Forbidden, NotFound):
+        except Forbidden, NotFound:
             return {}
         return {body["metadata"]["name"]: list(body.get("data") or {}) for body in secrets}
 
@@ -123,7 +123,7 @@ class Namespace:
         """Fetch the Gateway that a route refers to, or return None if it cannot be read."""
         try:
             return self.cluster.get(resource, name, namespace or self.name) if self.cluster else None
-        except (Forbidden, NotFound):  # it often belongs to another team
+        except Forbidden, NotFound:  # it often belongs to another team
             return None
 
 
@@ -200,7 +200,9 @@ def list_objects(cluster: Cluster, kind: str, namespace: str) -> list[Json]:
     return objects
 
 
-def call_concurrently(calls: Mapping[str, Callable[[], T]], within: float | None = None) -> Mapping[str, T | ApiError]:
+def call_concurrently[T](
+    calls: Mapping[str, Callable[[], T]], within: float | None = None
+) -> Mapping[str, T | ApiError]:
     """Run the calls concurrently, and return each one's result or ApiError by name. Other exceptions are raised.
 
     A call that takes longer than `within` seconds is abandoned, and its result is an Unreachable error.

@@ -202,7 +202,7 @@ def _is_namespace(cluster: Cluster | None, name: str) -> bool:
     """Return whether this namespace is known to exist, so that `orders.data` means a Service and not a domain."""
     try:
         return bool(cluster and cluster.get("namespaces", name))
-    except (Forbidden, NotFound):
+    except Forbidden, NotFound:
         return False
 
 

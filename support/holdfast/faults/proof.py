@@ -17,7 +17,7 @@ class FaultFailed(ExplainedError):
     """A fault could not be injected, showed no effect, or did not end. The result is inconclusive."""
 
 
-def wait_for_evidence(observe: Observe[T], matcher: Matcher[T], within: float, reason: str) -> T:
+def wait_for_evidence[T](observe: Observe[T], matcher: Matcher[T], within: float, reason: str) -> T:
     """Poll until the matcher matches, and return the value. Raise FaultFailed after `within` seconds."""
     try:
         return eventually(observe, matcher, within, reason, retrying=(ApiError,))

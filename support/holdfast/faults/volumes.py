@@ -159,7 +159,7 @@ def why_cannot_fill(cluster: Cluster, place: ContainerRef, folder: str) -> str:
         VolumeFull(place, folder, 0.0).precheck(cluster)
     except Refusal as error:
         return str(error)
-    except (FaultFailed, ApiError):  # no reason to skip the scenario: the fault itself will report it
+    except FaultFailed, ApiError:  # no reason to skip the scenario: the fault itself will report it
         return ""
     return ""
 

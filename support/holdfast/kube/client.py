@@ -269,7 +269,7 @@ class Cluster:
         """Return whether the cluster serves this "<group>/<version>". The check needs no special permission."""
         try:
             self._json("GET", f"/apis/{api}")
-        except (NotFound, Forbidden):
+        except NotFound, Forbidden:
             return False
         return True
 

@@ -133,7 +133,7 @@ def _parse_file(file: Path) -> Json | None:
             return dict(body)
     except yaml_files.UnreadableYaml as error:
         reason = str(error)
-    except (AttributeError, TypeError):
+    except AttributeError, TypeError:
         reason = _EMPTY
     raise _invalid_kubeconfig_error(file, reason)
 

@@ -26,7 +26,7 @@ def try_list(cluster: Cluster, kind: str, namespace: str | None = None) -> list[
     """List objects, or return None if RBAC forbids that or the kind is not installed. Raises ApiError."""
     try:
         return cluster.list(kind, namespace)
-    except (Forbidden, NotFound):
+    except Forbidden, NotFound:
         return None
 
 
@@ -53,7 +53,7 @@ def certificates_in(pem: str) -> list[str]:
     certificates = re.findall(r"-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----", pem)
     try:
         ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT).load_verify_locations(cadata="\n".join(certificates))
-    except (ssl.SSLError, ValueError, TypeError):
+    except ssl.SSLError, ValueError, TypeError:
         return []
     return certificates
 

@@ -40,7 +40,7 @@ def expiry_of(token: str) -> float:
     """Return the Unix time at which a JSON Web Token expires, or infinity if it has no readable expiry."""
     try:
         return float(json.loads(base64.urlsafe_b64decode(token.split(".")[1] + "=="))["exp"])
-    except (IndexError, KeyError, TypeError, ValueError):
+    except IndexError, KeyError, TypeError, ValueError:
         return math.inf
 
 

@@ -245,7 +245,7 @@ def _parse_error_response(status: int, data: bytes, retry_after: str | None = No
         details = body.get("details")
         listed = (details.get("causes") or []) if isinstance(details, dict) else []
         causes = {str(cause.get("reason")): str(cause.get("message", "")) for cause in listed}
-    except (ValueError, AttributeError):  # the API server throttles in plain text, and a gateway has its own JSON
+    except ValueError, AttributeError:  # the API server throttles in plain text, and a gateway has its own JSON
         reason = "TooManyRequests" if status == 429 else "not a Kubernetes response"
         body, causes = {"reason": reason, "message": data[:200].decode(errors="replace").strip() or "no text"}, {}
     error = error_for(status, str(body.get("reason") or "refused"), str(body.get("message") or body), causes)

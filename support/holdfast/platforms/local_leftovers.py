@@ -38,7 +38,7 @@ class LocalBook(LeftoverBook):
     def read_texts(self) -> Mapping[str, str]:
         try:
             return dict(json.loads(self._file.read_bytes()))
-        except (FileNotFoundError, ValueError, TypeError):
+        except FileNotFoundError, ValueError, TypeError:
             return {}
 
     def change_texts(self, changes: Mapping[str, str | None]) -> Mapping[str, str]:
@@ -71,7 +71,7 @@ class LocalBook(LeftoverBook):
         descriptor = _lock_file(self._folder)
         try:
             fcntl.lockf(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB, 1, _byte_of(run))
-        except (BlockingIOError, PermissionError):
+        except BlockingIOError, PermissionError:
             return True
         fcntl.lockf(descriptor, fcntl.LOCK_UN, 1, _byte_of(run))
         return False

@@ -41,7 +41,7 @@ def complete_from_cluster(profile: Profile, cluster: Cluster) -> Profile:
     return profile.model_copy(update=groups)
 
 
-def _complete_entry(entry: Entry, cluster: Cluster, namespace: str) -> Entry:
+def _complete_entry[Entry: WorkloadSection](entry: Entry, cluster: Cluster, namespace: str) -> Entry:
     """Return an entry with its selector and container filled in, and those of its companions, such as Sentinels."""
     if not entry.has_pods:
         return entry.model_copy(update={"selector": _MATCH_NOTHING})

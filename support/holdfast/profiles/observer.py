@@ -10,14 +10,14 @@ from holdfast.profiles.section import Section
 from holdfast.profiles.values import NameOrEmpty
 
 OWN_IMAGE = "localhost/holdfast/observer:1"  # in the clusters that holdfast makes
-PUBLIC_IMAGE = "docker.io/library/python:3.11.16-trixie"  # in all others; the slim one has no libpq
+PUBLIC_IMAGE = "docker.io/library/python:3.15.1-trixie"  # in all others; the slim one has no libpq
 
 
 class ObserverSection(Section):
     """The image and settings of holdfast's own pods, which probe from inside the cluster and revert faults."""
 
     image: str = ""
-    """an image with Python 3.11 or later and libpq. The default is `python:3.11.16-trixie`, or the image that
+    """an image with Python 3.11 or later and libpq. The default is `python:3.15.1-trixie`, or the image that
     `holdfast up` has loaded"""
     pull_secret: NameOrEmpty = ""
     """the image pull Secret in the namespace `holdfast`, if the registry is private"""

@@ -36,7 +36,7 @@ class System:
 SYSTEMS: Plugins[System] = Plugins("holdfast.systems", "holdfast_examples.*.binding.system:SYSTEM")
 
 
-def resolved(value: T | str) -> T:
+def resolved[T](value: T | str) -> T:
     """Return the value, or import and return the object if the value is a "module:name" string."""
     return cast(T, resolve_name(value)) if isinstance(value, str) else value
 

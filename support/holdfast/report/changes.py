@@ -118,7 +118,7 @@ def compare_and_store(results: Path) -> RunComparison:
             return RunComparison(
                 error=f"No comparison: this release cannot read {FILE}. Delete it to start a new history."
             )
-        except (OSError, ValueError, KeyError, TypeError, AttributeError):
+        except OSError, ValueError, KeyError, TypeError, AttributeError:
             ProgressReporter().say(f"{file} is damaged, so the trends start again with this run.")
             stored = {}
         changes: list[ResultChange] = []

@@ -46,6 +46,6 @@ def read_proofs(folder: Path | None = None) -> dict[str, Proof]:
     for file in sorted(files):
         try:
             proofs.append(Proof(**json.loads(file.read_bytes())))
-        except (OSError, ValueError, TypeError):
+        except OSError, ValueError, TypeError:
             ProgressReporter().say(f"{file} is damaged. The catalogue leaves it out.")
     return {proof.sabotage: proof for proof in proofs}

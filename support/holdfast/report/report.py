@@ -152,7 +152,7 @@ def _drop_damaged_lines(history: Path) -> None:
 def _is_history_entry(line: bytes) -> bool:
     try:
         return isinstance(json.loads(line.decode())["testResults"], dict)
-    except (ValueError, KeyError, TypeError):
+    except ValueError, KeyError, TypeError:
         return False
 
 

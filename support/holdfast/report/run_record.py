@@ -254,5 +254,5 @@ def _read(file: IO[str] | None, latest: Path) -> LastRun | None:
         content = json.load(file)
         folder = None if content["folder"] is None else (latest.resolve() / content["folder"]).resolve()
         return LastRun(content["id"], folder, content["why_no_results"])
-    except (ValueError, KeyError, TypeError):
+    except ValueError, KeyError, TypeError:
         return LastRun("", None, f"{latest / _FILE} is damaged, so it is unknown whether the run has finished.")

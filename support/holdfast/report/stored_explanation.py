@@ -74,7 +74,7 @@ def _read_stored_explanation(details: Mapping[str, Any]) -> Explanation | None:
         document = details["explanation"]
         if details["message"].startswith(document["headline"]):
             return from_json(document)
-    except (AttributeError, KeyError, TypeError, ValueError):
+    except AttributeError, KeyError, TypeError, ValueError:
         pass
     return None
 

@@ -397,7 +397,7 @@ def _read_attempt(file: Path) -> dict[str, Any]:
         if raw_result.keys() >= {"name", "status"}:
             convert_result(raw_result, file.parent)
             return raw_result
-    except (OSError, ValueError, AttributeError):
+    except OSError, ValueError, AttributeError:
         pass
     raise Refusal(f"The result {file} is damaged.", "Run the tests again.", ExitCode.BUILD_FAILED)
 

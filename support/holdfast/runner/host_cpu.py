@@ -25,7 +25,7 @@ class CpuTicks:
             # user, nice, system, idle, iowait, irq, softirq, steal; guest time is part of the first two
             ticks = [int(word) for word in _STAT.read_text(encoding="ascii").split()[1:9]]
             return cls(stolen=ticks[7], idle=ticks[3] + ticks[4], total=sum(ticks))
-        except (OSError, ValueError, IndexError):
+        except OSError, ValueError, IndexError:
             return cls()
 
     def shortage_since(self) -> list[str]:

@@ -187,7 +187,7 @@ class NeedsChecker:
         """
         try:
             self._cluster.get("apiservices", "v1beta1.metrics.k8s.io")
-        except (Forbidden, NotFound):
+        except Forbidden, NotFound:
             return hooks_for(self._platform).why_no_metrics()
         return ""
 

@@ -228,7 +228,7 @@ class _WorkerPool:
         for worker in [other for other in self._workers if other.channel in ready]:
             try:
                 self._handle_message(worker, *worker.channel.recv())
-            except (EOFError, OSError):
+            except EOFError, OSError:
                 self._reap_worker(worker)
         if not self._console.show_new_events():  # as after `| head`: what runs now is the last
             self._runner.pipe_closed = self._failed = True

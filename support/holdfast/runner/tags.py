@@ -124,7 +124,7 @@ def declared_team_tags(project: Path) -> list[Tag]:
     """Return the tags that a project declares under [tool.holdfast.tags] in pyproject.toml."""
     try:
         settings = tomllib.loads((project / "pyproject.toml").read_text(encoding="utf-8")).get("tool", {})
-    except (OSError, ValueError):  # a workspace needs none, and behave reports one that is no TOML
+    except OSError, ValueError:  # a workspace needs none, and behave reports one that is no TOML
         return []
     return [Tag(name, "report", meaning) for name, meaning in settings.get("holdfast", {}).get("tags", {}).items()]
 

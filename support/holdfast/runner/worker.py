@@ -159,5 +159,5 @@ def _assigned_features(
         yield with_only_scenario(feature, reporter.scenario)
         try:
             key = None if runner.aborted or runner.config.stop else channel.recv()
-        except (EOFError, OSError):  # the parent was killed
+        except EOFError, OSError:  # the parent was killed
             key = None

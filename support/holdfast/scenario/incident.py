@@ -313,7 +313,7 @@ class Incident:
             return False
         try:
             return not any(workload.problems(Deadline(_HEALTH_CHECK_TIMEOUT_S)) for workload in self.system.workloads)
-        except (ApiError, SqlError, Unknown):
+        except ApiError, SqlError, Unknown:
             return False
 
     def await_effect(self, within: float) -> bool:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import threading
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
-from typing import Generic, Protocol, TypeVar
+from typing import Protocol, TypeVar
 
 from holdfast.base.cleaning import CleanUps
 from holdfast.base.errors import Unknown
@@ -39,7 +39,7 @@ class Component(Protocol):
         """
 
 
-class Lazy(Generic[T]):
+class Lazy[T]:
     """A value that is made on first use: many scenarios never need it.
 
     A failure is not retried, because a run would wait for it in each of its scenarios; only a failed API call may

@@ -42,7 +42,7 @@ def free_port() -> int:
     raise OSError(f"all {_PORTS_PER_WORKER} ports of this pytest worker are in use")
 
 
-def until(poll: Callable[[], T], within_s: float = PROCESS_TIMEOUT_S) -> T:
+def until[T](poll: Callable[[], T], within_s: float = PROCESS_TIMEOUT_S) -> T:
     """Call `poll` until it returns a truthy value, and return that. Retry after HTTP transport errors too."""
     deadline = time.monotonic() + within_s
     while True:

@@ -33,7 +33,7 @@ class NodeRecord:
         """Return the saved record, or one without nodes."""
         try:
             return cls(**json.loads(cls.file(platform).read_text()))
-        except (FileNotFoundError, ValueError, TypeError):
+        except FileNotFoundError, ValueError, TypeError:
             return cls(container_ids=())
 
     def save(self, platform: str) -> None:

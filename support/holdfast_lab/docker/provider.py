@@ -36,7 +36,7 @@ LISTING_TIMEOUT_S = 60.0  # for the container runtime of a node to start, or to 
 T = TypeVar("T")
 
 
-def _poll_nodes(query: Callable[[], T], expected: Matcher[Any], problem: str) -> T:
+def _poll_nodes[T](query: Callable[[], T], expected: Matcher[Any], problem: str) -> T:
     """Repeat a query until all nodes respond and its result is as expected. Raises Refusal on timeout."""
     try:
         timeout = scale_timeout(LISTING_TIMEOUT_S)

@@ -69,7 +69,7 @@ class EmbeddedProvider:
         """
         try:
             record = json.loads(self.folders.cluster_file.read_text())
-        except (FileNotFoundError, ValueError):
+        except FileNotFoundError, ValueError:
             return {}
         return record if isinstance(record, dict) and record.keys() >= _RECORD_KEYS else {}
 

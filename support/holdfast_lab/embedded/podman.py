@@ -102,7 +102,7 @@ class Podman:
         """Return all containers in this storage, or an empty list if the storage cannot be read."""
         try:
             rows = json.loads(self("ps", "--all", "--format", "json") or "[]")
-        except (CommandFailed, ValueError):
+        except CommandFailed, ValueError:
             return []
         return [
             Container(row["Names"][0], row["State"], int(row.get("Pid") or 0), float(row.get("StartedAt") or 0))

@@ -43,7 +43,7 @@ def holdfast(folder, project, profile, *arguments):
     workloads = {name: {"service": name, "port": 8000, "health": "/healthz"} for name in ("web", "edge")}
     workloads["web"]["replicas"] = 2
     basics = {"promises": [], "compose": {"project": project.name}, "workloads": workloads}
-    basics["observer"] = {"image": "python:3.11.16-trixie"}
+    basics["observer"] = {"image": "python:3.15.1-trixie"}
     (folder / "holdfast.yaml").write_text(yaml.safe_dump(basics | profile))
     environment = {name: value for name, value in os.environ.items() if not name.startswith("HOLDFAST_")}
     run = subprocess.run(["holdfast", *arguments], cwd=folder, env=environment, capture_output=True, text=True)

@@ -83,7 +83,7 @@ def specified(traffic: Any, **changes: Any) -> Any:
     return traffic
 
 
-def happened(incident: Kind, instances: Sequence[Pod] = (), injection: Injection = INJECTION) -> Kind:
+def happened[Kind: Incident](incident: Kind, instances: Sequence[Pod] = (), injection: Injection = INJECTION) -> Kind:
     """Mark the incident's fault as injected, and return it.
 
     `instances` are the application's pods before the fault.

@@ -29,7 +29,7 @@ class _Selector(selectors.DefaultSelector):
         return ready
 
 
-def run(coroutine: Coroutine[Any, Any, T]) -> T:
+def run[T](coroutine: Coroutine[Any, Any, T]) -> T:
     """Like `asyncio.run`, but `time.monotonic` advances only while the loop is idle. Run client and server in it."""
     selector = _Selector()
     with (

@@ -17,7 +17,7 @@ ConnectionHandler = Callable[[asyncio.StreamReader, asyncio.StreamWriter], Await
 CLOSED_PORT = 1  # a port of 127.0.0.1 on which nobody listens
 
 
-def run_with_server(
+def run_with_server[T](
     client: Callable[[int], Coroutine[Any, Any, T]], handler: ConnectionHandler, host: str = "127.0.0.1"
 ) -> T:
     """Start a TCP server that uses `handler`, run the coroutine `client(port)`, and return its result."""
@@ -25,7 +25,7 @@ def run_with_server(
     async def handle_connection(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         try:
             await handler(reader, writer)
-        except (OSError, EOFError, asyncio.CancelledError):
+        except OSError, EOFError, asyncio.CancelledError:
             pass  # the client has disconnected or finished
         finally:
             writer.close()

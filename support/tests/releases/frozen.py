@@ -16,7 +16,7 @@ CHECKOUT = HERE.parents[2]
 
 def unpack(archive: str, folder: Path) -> Path:
     with tarfile.open(HERE / f"{archive}.tar.xz") as files:
-        files.extractall(folder, **({"filter": "data"} if hasattr(tarfile, "data_filter") else {}))  # since 3.11.4
+        files.extractall(folder, filter="data")
     return folder
 
 

@@ -106,7 +106,7 @@ def test_the_agents_code_fits_into_config_maps() -> None:
 @pytest.mark.parametrize(
     ("platform", "told", "image"),
     [
-        ("existing", ObserverSection(), "docker.io/library/python:3.11.16-trixie"),
+        ("existing", ObserverSection(), "docker.io/library/python:3.15.1-trixie"),
         ("embedded", ObserverSection(), "localhost/holdfast/observer:1"),
         ("existing", ObserverSection(image="registry.example/python", pull_secret="key"), "registry.example/python"),
     ],

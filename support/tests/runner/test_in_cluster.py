@@ -15,6 +15,7 @@ from unittest.mock import MagicMock
 import pytest
 from hamcrest import equal_to
 
+from holdfast.base.errors import Refusal
 from holdfast.base.paths import cache_dir, shipped_dir
 from holdfast.base.progress import ProgressReporter
 from holdfast.base.waiting import eventually
@@ -150,9 +151,11 @@ class TwoPods:
     def ready_pod_names(self) -> list[str]:
         return self.alive
 
+    python = "3.15.1"
+
     def call_agent(self, pod: str, function: str, data: bytes = b"", /, **arguments: Any) -> Any:
         if function == "facts":
-            return dict.fromkeys(["python", "platform", "machine", "server"], "") | {"version": "3.11.2"}
+            return dict.fromkeys(["python", "platform", "machine", "server"], "") | {"version": self.python}
         if function == "begin":
             words, luck = arguments["words"][2:], "yes" * (pod == "second")  # after `-m behave`
             runner = PARALLEL if luck else ALONE  # a parent would outlive the death of its worker
@@ -161,6 +164,13 @@ class TwoPods:
         if function == "news" and pod == "first":
             self.alive = []
         return ask(function, data, **arguments)
+
+
+def test_an_image_with_an_older_python_is_refused(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    job: Any = TwoPods(tmp_path, monkeypatch)
+    job.python = "3.11.2"
+    with pytest.raises(Refusal, match=r"needs Python >=3\.15 in the observer's image, which has 3\.11\.2"):
+        run._Run(job, {}, ["features"], {}, tmp_path / "results", ProgressReporter()).run_to_completion()
 
 
 @pytest.mark.process

@@ -32,7 +32,7 @@ def run_against(serve, client):
     async def handle(reader, writer):
         try:
             await serve(reader, writer)
-        except (OSError, EOFError, asyncio.CancelledError):
+        except OSError, EOFError, asyncio.CancelledError:
             pass  # the client has disconnected
         finally:
             writer.close()

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Callable, Sequence
-from typing import Generic, TypeVar
+from typing import TypeVar
 
 from hamcrest.core.base_matcher import BaseMatcher
 from hamcrest.core.description import Description
@@ -34,7 +34,7 @@ class PlainDescription(StringDescription):
         return self.append_text(str(value).lower() if isinstance(value, bool) else format_value(value))
 
 
-class ComplaintMatcher(BaseMatcher[T], Generic[T]):
+class ComplaintMatcher[T](BaseMatcher[T]):
     """The Hamcrest matcher that `without_complaints` returns. It accepts a value if `complaints(value)` is empty."""
 
     def __init__(self, promise: str, complaints: Callable[[T], Sequence[Complaint]]) -> None:
@@ -57,7 +57,7 @@ class ComplaintMatcher(BaseMatcher[T], Generic[T]):
         mismatch_description.append_text("; ".join(_count_duplicates(self.complaints(item))))
 
 
-def without_complaints(promise: str, complaints: Callable[[T], Sequence[Complaint]]) -> ComplaintMatcher[T]:
+def without_complaints[T](promise: str, complaints: Callable[[T], Sequence[Complaint]]) -> ComplaintMatcher[T]:
     """Return a matcher that accepts a value if `complaints(value)` returns no messages.
 
     `promise` describes the expected state, and is shown when the value does not match.
@@ -65,21 +65,21 @@ def without_complaints(promise: str, complaints: Callable[[T], Sequence[Complain
     return ComplaintMatcher(promise, complaints)
 
 
-def mismatch(matcher: Matcher[T], value: T) -> str:
+def mismatch[T](matcher: Matcher[T], value: T) -> str:
     """Return what a matcher says about a value that it does not accept."""
     description = PlainDescription()
     matcher.describe_mismatch(value, description)
     return str(description)
 
 
-def promised_by(matcher: Matcher[T]) -> Detail:
+def promised_by[T](matcher: Matcher[T]) -> Detail:
     """Return what a matcher expects, as a detail for an explanation."""
     description = PlainDescription()
     matcher.describe_to(description)
     return Detail(EXPECTED, str(description))
 
 
-def explain_mismatch(headline: str, matcher: Matcher[T], value: T) -> Explanation:
+def explain_mismatch[T](headline: str, matcher: Matcher[T], value: T) -> Explanation:
     """Explain why a matcher does not accept a value, with one observation for each complaint."""
     describes_complaints = type(matcher).describe_mismatch is ComplaintMatcher.describe_mismatch
     if isinstance(matcher, ComplaintMatcher) and describes_complaints:

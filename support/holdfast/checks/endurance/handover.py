@@ -49,7 +49,7 @@ class Handover:
         while not self.relay.is_over:
             try:
                 self._check()
-            except (ApiError, ObserverError):  # then the observer's silence says nothing about it
+            except ApiError, ObserverError:  # then the observer's silence says nothing about it
                 self._suspect_since = inf
             SYSTEM_CLOCK.sleep(CHECK_S)
 

@@ -52,7 +52,7 @@ def _read_routes(system: Installation) -> list[Route]:
     def gateway(namespace: str, name: str, resource: str) -> Json | None:
         try:
             return system.cluster.get(resource, name, namespace or system.namespace)
-        except (Forbidden, NotFound):  # it often belongs to another team
+        except Forbidden, NotFound:  # it often belongs to another team
             return None
 
     return routes_in({kind: _list_if_allowed(system, kind) for kind in _ROUTE_KINDS}, gateway)

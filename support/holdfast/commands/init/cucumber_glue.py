@@ -73,7 +73,7 @@ def _team_patterns(file: Path) -> Iterator[tuple[str, str]]:
     """Yield the type and pattern of each step in a team's file. The file is not executed."""
     try:
         module = ast.parse(file.read_bytes())
-    except (SyntaxError, ValueError):  # `holdfast test` reports that
+    except SyntaxError, ValueError:  # `holdfast test` reports that
         return
     for node in ast.walk(module):
         for decorator in getattr(node, "decorator_list", ()):

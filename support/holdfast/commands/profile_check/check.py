@@ -242,7 +242,7 @@ def _collect_findings(
     return findings
 
 
-def _result_or_error(request: Callable[[], T]) -> T | ApiError:
+def _result_or_error[T](request: Callable[[], T]) -> T | ApiError:
     """Call `request` and return its result, or the ApiError that it raised."""
     try:
         return request()

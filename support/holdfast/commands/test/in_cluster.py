@@ -28,7 +28,7 @@ from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, eventually
 from holdfast.clusters import choice, load_generator
 from holdfast.clusters.existing import EXISTING
 from holdfast.commands.test import archives
-from holdfast.commands.test.plugins import plugin_packages
+from holdfast.commands.test.plugins import plugin_packages, require_supported_python
 from holdfast.facts.folders import RUN_DIR_VARIABLE
 from holdfast.faults import intents
 from holdfast.faults.lease import RunLease
@@ -175,6 +175,7 @@ class _Run:
         try:
             with self.steps.step(f"sending holdfast to the runner pod {pod}", usually_s=15):
                 facts = self.job.call_agent(pod, "facts")
+                require_supported_python(facts["version"])
                 plugins = plugin_packages(self.profiles.values(), PodPython(facts["version"], facts["machine"]))
                 fetched = archives.dependencies_archive(facts["python"], facts["platform"], plugins.to_fetch)
                 for archive in (fetched, self._build_archive(facts["server"], plugins.files)):

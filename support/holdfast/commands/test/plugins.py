@@ -4,10 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Collection
 from dataclasses import dataclass
-from importlib.metadata import EntryPoint
+from importlib.metadata import EntryPoint, metadata
 from importlib.util import find_spec
 from pathlib import Path
 
+from packaging.specifiers import SpecifierSet
 from packaging.utils import canonicalize_name
 
 from holdfast.base.errors import ExitCode, Refusal
@@ -23,6 +24,14 @@ class PluginPackages:
 
     files: dict[str, Path | str]  # files, folders and texts, by their paths in site-packages
     to_fetch: list[str]  # requirements: what has native parts, and what only the pod's Python needs
+
+
+def require_supported_python(version: str) -> None:
+    """Raise Refusal unless holdfast itself runs on this version of Python. The observer also runs on older ones."""
+    supported = metadata("holdfast")["Requires-Python"]
+    if not SpecifierSet(supported).contains(version, prereleases=True):
+        problem = f"--in-cluster needs Python {supported} in the observer's image, which has {version}."
+        raise Refusal(problem, "Set `observer.image` to a newer image, or run without --in-cluster.", ExitCode.USAGE)
 
 
 def plugin_packages(profiles: Collection[Profile], python: PodPython) -> PluginPackages:

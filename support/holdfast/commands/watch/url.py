@@ -67,6 +67,6 @@ def _parse(url: str) -> Web:
         parts = urlsplit(url)
         page = f"{parts.path or '/'}?{parts.query}" if parts.query else parts.path or "/"
         return Web(url=f"{parts.scheme}://{parts.netloc}", page=quote(page, safe=_ALREADY_ESCAPED))
-    except (ValidationError, ValueError):
+    except ValidationError, ValueError:
         remedy = "Write it with its scheme, such as https://staging.example.org/prices."
         raise Refusal("--url is not a valid HTTP or HTTPS URL.", remedy, ExitCode.USAGE) from None

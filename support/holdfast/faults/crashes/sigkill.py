@@ -364,6 +364,6 @@ def running_containers(pod: Json) -> list[str]:
     return [container["name"] for container in containers if "running" in container.get("state", {})]
 
 
-def _in_parallel(action: Callable[[T], None], items: Sequence[T]) -> None:
+def _in_parallel[T](action: Callable[[T], None], items: Sequence[T]) -> None:
     with ThreadPoolExecutor(max_workers=len(items)) as pool:
         list(pool.map(action, items))  # reading the results raises the first error

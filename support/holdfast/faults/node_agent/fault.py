@@ -218,6 +218,6 @@ class AgentFault(BaseFault):
         return f"the node agent has ended the fault in {self.pod_list_text}"
 
 
-def _parallel_map(function: Callable[[T], R], items: Iterable[T]) -> list[R]:
+def _parallel_map[T, R](function: Callable[[T], R], items: Iterable[T]) -> list[R]:
     with ThreadPoolExecutor(_MAX_PARALLEL_NODES) as pool:
         return list(pool.map(function, items))

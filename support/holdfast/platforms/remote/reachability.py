@@ -43,7 +43,7 @@ def _addresses_of(profile: Profile) -> Iterator[_Address]:
 def _require_connection(address: _Address) -> None:
     try:
         socket.create_connection((address.host, address.port), _CONNECT_S).close()
-    except (socket.gaierror, UnicodeError):
+    except socket.gaierror, UnicodeError:
         cause, remedy = "its name does not resolve", "check the spelling, and your DNS or VPN"
     except ConnectionRefusedError:
         cause, remedy = "the connection was refused", "start it, or correct the port"

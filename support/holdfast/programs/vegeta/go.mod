@@ -1,6 +1,6 @@
 module holdfast/vegeta
 
-go 1.26.0
+go 1.27
 
 require github.com/tsenart/vegeta/v12 v12.13.0
 

@@ -36,7 +36,7 @@ def timeline_of(raw_result: Mapping[str, Any], results: Path) -> FaultTimeline |
     try:
         fields = next(read_attached(raw_result, results, _DATA_ATTACHMENT), None)
         return _parse_timeline(fields) if fields else None
-    except (KeyError, TypeError, ValueError):  # a password such as "events" has masked a part of the JSON
+    except KeyError, TypeError, ValueError:  # a password such as "events" has masked a part of the JSON
         return None
 
 

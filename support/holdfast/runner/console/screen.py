@@ -40,7 +40,7 @@ def terminal_size_of(stream: TextIO) -> os.terminal_size:
     """Return the size of the stream's terminal, or 80 by 24 if it has none."""
     try:
         columns, lines = os.get_terminal_size(stream.fileno())
-    except (OSError, ValueError):
+    except OSError, ValueError:
         columns = lines = 0
     return os.terminal_size((columns or 80, lines or 24))
 

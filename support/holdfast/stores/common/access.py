@@ -70,7 +70,7 @@ def collect_all_problems(*checks: Callable[[], Sequence[str] | None]) -> list[st
             problems += check() or ()
         except AccessDenied as denial:
             denials.append(denial)
-        except (ObserverError, SqlError, Unknown):
+        except ObserverError, SqlError, Unknown:
             if not problems and not denials:
                 raise
     if not denials:

@@ -293,7 +293,7 @@ class BaseStore(StoreWorkload, ABC):
         """
         try:
             return self.data_folders(pod)
-        except (SqlError, Unknown):
+        except SqlError, Unknown:
             return []
 
     def main_data_folder(self, pod: Pod) -> str:

@@ -376,7 +376,7 @@ class Failover(Incident):
             if self.is_ongoing:
                 return SYSTEM_CLOCK.now() - self.traffic.run.to_suite_time(self.takeover_time()) >= STABLE_RECOVERY_S
             return not self.store.unsettled(Deadline(MEMBER_QUERY_TIMEOUT_S))
-        except (ApiError, ObserverError, SqlError, Unknown):
+        except ApiError, ObserverError, SqlError, Unknown:
             return False
 
     def await_effect(self, within: float) -> bool:

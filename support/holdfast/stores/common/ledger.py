@@ -179,7 +179,7 @@ def _stop_writers(incident: Incident, store: BaseStore) -> None:
     try:
         if recovery.missed_limit_s and not incident.is_ongoing:
             store.await_return(incident.world)
-    except (Broken, Unknown):
+    except Broken, Unknown:
         traffic.stop_all()
     incident.stop_all()
     if not any(write.ok and write.start >= incident.injected_at for write in traffic.attempts(*traffic.writers)):

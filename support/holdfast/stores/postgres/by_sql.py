@@ -49,7 +49,7 @@ class BySql:
         database = self._database
         try:
             names = database.sql.value(database.leading_pod().ip, _STANDBY_NAMES_SQL, within=_QUERY_TIMEOUT_S)
-        except (SqlError, Unknown):
+        except SqlError, Unknown:
             return {}
         return {SYNCHRONOUS_MODE: bool(names), "synchronous_standby_names": names}
 

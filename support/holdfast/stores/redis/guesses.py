@@ -22,6 +22,6 @@ def verify(redis: Redis, guess: Finding) -> list[Finding]:
             limit = redis.setting(master, "maxmemory")
             if policy is not None and limit is not None:
                 return rules.detect_eviction(policy, limit)
-    except (ObserverError, RespError, Unknown):
+    except ObserverError, RespError, Unknown:
         return [guess]
     return [guess]

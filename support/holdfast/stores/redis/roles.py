@@ -108,7 +108,7 @@ class RoleSampler:
             role, info = redis_of(self.system).send_to_server(
                 pod, ["ROLE"], ["INFO", "server"], within=_QUERY_TIMEOUT_S, node=node
             )
-        except (ObserverError, RespError):
+        except ObserverError, RespError:
             return RoleReply("")
         fields = parse_info(info)
         return RoleReply(str(role[0]), fields.get("run_id", ""), float(fields.get("uptime_in_seconds", 0)))

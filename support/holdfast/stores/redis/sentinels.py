@@ -174,7 +174,7 @@ class Sentinels(RespWorkload):
             setting, info_cache = self.send_commands(pod.ip, *commands)
             _master_name, cached_replies = info_cache
             (_age, info), *_ = cached_replies  # the master's comes first
-        except (RespError, ValueError):
+        except RespError, ValueError:
             # The commands are forbidden, or Redis is older than 6.2. The result only helps to explain a failure.
             return []
         hosts = _REPLICA_HOST.findall(str(info)) if parse_pairs(setting).get("resolve-hostnames") == "no" else []

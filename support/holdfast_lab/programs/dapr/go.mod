@@ -1,6 +1,6 @@
 module holdfast/dapr
 
-go 1.26.0
+go 1.27
 
 require (
 	github.com/dapr/components-contrib v1.14.0-rc.6

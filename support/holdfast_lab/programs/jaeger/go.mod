@@ -1,6 +1,6 @@
 module holdfast/jaeger
 
-go 1.26.0
+go 1.27
 
 tool github.com/jaegertracing/jaeger/cmd/jaeger
 

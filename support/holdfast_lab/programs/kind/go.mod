@@ -1,6 +1,6 @@
 module holdfast/kind
 
-go 1.24
+go 1.27
 
 tool sigs.k8s.io/kind
 

@@ -1,6 +1,6 @@
 module holdfast/kubernetes
 
-go 1.26.4
+go 1.27
 
 require (
 	github.com/spf13/cobra v1.10.2

@@ -21,7 +21,7 @@ from holdfast.profiles import Profile
 from support.tests.compose.projects import docker
 
 FILE = Path(__file__).parent / "project" / "compose.yaml"
-IMAGE = "python:3.11.16-trixie"
+IMAGE = "python:3.15.1-trixie"
 SERVICES = ("web", "db", "fragile", "watched", "unlabelled", "hosted", "owner", "sharer", "volatile")
 LASTING = ("hang", "stop", "cut")
 

@@ -20,7 +20,7 @@ services:
     command: [redis-server, /etc/cache.conf]
     volumes: ["./cache.conf:/etc/cache.conf:ro"]
   pages:
-    image: python:3.11.16-trixie
+    image: python:3.15.1-trixie
     command: [python3, -m, http.server, "8080"]
     expose: [8080]
     environment: {DB_HOST: Main_DB}

@@ -119,7 +119,7 @@ def _end_pid_namespace() -> None:
         if str(_CONFIG) not in Path(f"/proc/{unshare}/cmdline").read_text():
             return  # it has exited, and another process may have its id
         pidfd = os.pidfd_open(int(run(["pgrep", "--parent", str(unshare)]).stdout))
-    except (FileNotFoundError, ProcessLookupError, CommandFailed):
+    except FileNotFoundError, ProcessLookupError, CommandFailed:
         return
     try:
         for signal_number in (signal.SIGTERM, signal.SIGKILL):

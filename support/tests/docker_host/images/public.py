@@ -9,8 +9,9 @@ from holdfast.profiles.observer import PUBLIC_IMAGE
 from holdfast_lab.docker.addons import PUBLIC_TRAEFIK_IMAGE
 from holdfast_lab.docker.images import PUBLIC_BASE_IMAGE
 
+from ... import interpreter
 from ..daemon.programs import docker
-from ..layout import APT_RELAY_PORT, HOST_ADDRESS
+from ..layout import APT_RELAY_PORT, HOST_ADDRESS, cache
 from .building import Files, build_context, image_id, inputs_tag
 
 DEBIAN_IMAGE = PUBLIC_BASE_IMAGE
@@ -26,8 +27,8 @@ def build_debian(root_archive: Path, progress: ProgressReporter) -> None:
 
 
 def build_python(progress: ProgressReporter) -> None:
-    """Build the Python image."""
-    _build(PYTHON_IMAGE, {}, progress)
+    """Build the Python image, with a copy of the interpreter that runs the tests."""
+    _build(PYTHON_IMAGE, {"python.tar": interpreter.archive(cache())}, progress)
 
 
 def build_traefik(binary: Path, progress: ProgressReporter) -> None:

@@ -1,9 +1,8 @@
-# Stands in for python:3.11, which has libpq too.
+# Stands in for the public Python image, which has libpq too.
 FROM debian:12-slim
 RUN apt-get update \
- && apt-get install -y --no-install-recommends python3 libpq5 ca-certificates \
- && rm -rf /var/lib/apt/lists/* \
- && ln -s /usr/bin/python3 /usr/local/bin/python3 \
- && ln -s /usr/bin/python3 /usr/local/bin/python
+ && apt-get install -y --no-install-recommends libpq5 ca-certificates \
+ && rm -rf /var/lib/apt/lists/*
+ADD python.tar /usr/local/
 ENV LANG=C.UTF-8
 CMD ["python3"]

@@ -112,7 +112,7 @@ def _parse_file(file: Path) -> Any:
         raise UnreadableYaml(
             f"it has invalid JSON in line {error.lineno}, column {error.colno}: {error.msg}"
         ) from error
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return _parse_yaml(file)  # the YAML parser's error has a line number
 
 

@@ -149,7 +149,7 @@ def has_ended_since(project: Project, before: Container) -> bool:
     return now.status in ("exited", "restarting", "dead") or now.started_at != before.started_at
 
 
-def in_parallel(function: Callable[[T], R], items: Iterable[T]) -> list[R]:
+def in_parallel[T, R](function: Callable[[T], R], items: Iterable[T]) -> list[R]:
     items = list(items)
     with ThreadPoolExecutor(max(len(items), 1)) as pool:
         return list(pool.map(function, items))

@@ -1,6 +1,6 @@
 # Services with the settings that matter to a fault. Only those that must answer run a server.
 x-idle: &idle
-  image: python:3.11.16-trixie
+  image: python:3.15.1-trixie
   command: [sleep, infinity]
   init: true
   restart: unless-stopped

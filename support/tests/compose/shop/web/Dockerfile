@@ -1,4 +1,4 @@
-FROM python:3.11.16-trixie
+FROM python:3.15.1-trixie
 RUN apt-get update \
  && apt-get install -y --no-install-recommends curl python3-psycopg2 python3-redis \
  && rm -rf /var/lib/apt/lists/*

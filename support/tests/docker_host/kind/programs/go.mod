@@ -1,6 +1,6 @@
 module holdfast.dev/docker-host
 
-go 1.26.3
+go 1.27
 
 tool (
 	github.com/rancher/local-path-provisioner
