@@ -38,17 +38,6 @@ Feature: Automatic failover of a database
       And the data that the database has confirmed is still there
       And there was never more than one primary database
 
-    @PG-119 @on-request @disruptive @id.470
-    Scenario: A replica takes over while the primary database is stopped
-      After a crash, the primary may simply come back. This one stays down until a replica has taken over.
-
-      When the primary database is stopped for up to 60 seconds
-      Then the database accepts writes again within 30 seconds
-      And a new primary database is elected
-      And the database is healthy again within 120 seconds
-      And the data that the database has confirmed is still there
-      And there was never more than one primary database
-
     @PG-104 @PG-105 @disruptive @needs.freezing @needs.postgres.patroni @id.7
     Scenario: Only one database server confirms writes even when Patroni hangs on the primary
       Patroni is the program that monitors each database server and manages the failover.
@@ -84,3 +73,16 @@ Feature: Automatic failover of a database
       And the data that the database has confirmed is still there
       When every database server is restarted
       Then the data that the database has confirmed is still there
+
+  Rule: A replica takes over from a primary that stays down
+
+    @PG-119 @on-request @disruptive @id.470
+    Scenario: A replica takes over while the primary database is stopped
+      After a crash, the primary may simply come back. This one stays down until a replica has taken over.
+
+      When the primary database is stopped for up to 60 seconds
+      Then the database accepts writes again within 30 seconds
+      And a new primary database is elected
+      And the database is healthy again within 120 seconds
+      And the data that the database has confirmed is still there
+      And there was never more than one primary database

@@ -5,13 +5,10 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 from contextlib import contextmanager
-from typing import TypeVar
 
 import pytest
 
 from holdfast.base.errors import ExplainedError
-
-Error = TypeVar("Error", bound=ExplainedError)
 
 
 @contextmanager

@@ -3,15 +3,12 @@
 from __future__ import annotations
 
 from dataclasses import replace
-from typing import TypeVar
 
 from hamcrest.core.matcher import Matcher
 
 from holdfast.base.errors import Broken
 from holdfast.base.explanation import Advice, Suggestion
 from holdfast.base.matchers.base import explain_mismatch
-
-T = TypeVar("T")
 
 
 def expect[T](actual: T, matcher: Matcher[T], reason: str, look_at: str = "") -> None:

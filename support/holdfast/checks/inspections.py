@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
-from typing import TypeVar, cast
+from typing import cast
 
 from holdfast.base.english import the
 from holdfast.base.errors import Unknown
@@ -23,7 +23,6 @@ from holdfast.stores.common.health_checks import InspectedMembers, InspectedPrim
 from holdfast.stores.common.store import Store
 
 LookUp = Callable[[World], object]  # returns the object that the following Then steps check
-Result = TypeVar("Result")
 
 _READ_BY_A_THEN = "read by a Then step"  # the name under which `inspect` stores its results
 

@@ -6,7 +6,7 @@ import threading
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cache, cached_property, partial
-from typing import Any, TypeVar
+from typing import Any
 
 from holdfast.base.limits import api_timeout_s
 from holdfast.base.waiting import Deadline
@@ -19,8 +19,6 @@ from holdfast.kube.snapshot import LabelIndex, SelectorIndex
 from holdfast.profiles.stores import KINDS
 from holdfast.profiles.website import Web
 from holdfast.scenario.platform.installation import is_ingress_pod
-
-T = TypeVar("T")
 
 _WORKLOADS = ("deployments", "statefulsets", "daemonsets")
 _KINDS = (

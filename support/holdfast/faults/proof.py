@@ -2,15 +2,11 @@
 
 from __future__ import annotations
 
-from typing import TypeVar
-
 from hamcrest.core.matcher import Matcher
 
 from holdfast.base.errors import Broken, ExplainedError, explanation_of
 from holdfast.base.waiting import Observe, eventually
 from holdfast.kube.errors import ApiError
-
-T = TypeVar("T")
 
 
 class FaultFailed(ExplainedError):

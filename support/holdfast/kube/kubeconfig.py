@@ -165,7 +165,7 @@ def _with_booleans(entry: Json) -> Json:
 def _with_absolute_paths(entry: Json, folder: Path) -> Json:
     """Return a kubeconfig entry with its relative paths resolved against `folder`, where its file is."""
     keys = [key for key in _PATH_KEYS if entry.get(key)]
-    resolved = entry | {key: str(folder.absolute() / str(entry[key])) for key in keys}
+    resolved: Json = entry | {key: str(folder.absolute() / str(entry[key])) for key in keys}
     plugin = resolved.get("exec") or {}
     command = str(plugin.get("command", ""))
     if "/" in command:  # without a slash it is looked for on PATH

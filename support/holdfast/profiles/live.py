@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from concurrent.futures import Future, ThreadPoolExecutor
-from typing import Any, TypeVar
+from typing import Any
 
 from holdfast.kube import Cluster, Json, NotFound
 from holdfast.kube.meshes import containers_without_sidecars
@@ -13,8 +13,6 @@ from holdfast.kube.workloads import objects_of
 from holdfast.profiles.model import Profile
 from holdfast.profiles.stores import KINDS, StoreSection
 from holdfast.profiles.workload import WorkloadSection
-
-Entry = TypeVar("Entry", bound=WorkloadSection)
 
 _DEFAULT_CONTAINER = "kubectl.kubernetes.io/default-container"
 # Selects nothing: an empty selector would mean every pod of the namespace.

@@ -6,12 +6,11 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 from pkgutil import resolve_name
-from typing import Any, TypeVar, cast
+from typing import Any, cast
 
 from holdfast.base.plugins import Plugins
 from holdfast.profiles.section import Section
 
-T = TypeVar("T")
 # Parameter type -> its words, each with what the step receives; in a plain list a word stands for itself.
 Words = Mapping[str, Mapping[str, object] | Iterable[str]]
 

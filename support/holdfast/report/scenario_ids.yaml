@@ -44,9 +44,6 @@
     id.7:
       name: Only one database confirms writes even when the watchdog of the leader hangs
       when: [the watchdog of the leading database freezes for up to 60 seconds]
-    id.470:
-      name: A replica takes over while the primary database is stopped
-      when: [the primary database is stopped for up to 60 seconds]
 
 - feature: Automatic failover of a database
   rule: A planned change or a lost copy interrupts nobody for more than a few seconds
@@ -64,6 +61,13 @@
     id.10:
       name: Saving goes on and nothing is lost when the leading database crashes and later all databases restart
       when: [the leading database crashes, every database is restarted]
+
+- feature: Automatic failover of a database
+  rule: A replica takes over from a primary that stays down
+  scenarios:
+    id.470:
+      name: A replica takes over while the primary database is stopped
+      when: [the primary database is stopped for up to 60 seconds]
 
 - feature: A database that is ready for the loss of its leader
   rule: In normal operation one database leads, and the others can take over at any time

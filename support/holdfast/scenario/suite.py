@@ -5,7 +5,7 @@ from __future__ import annotations
 import threading
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
-from typing import Protocol, TypeVar
+from typing import Protocol
 
 from holdfast.base.cleaning import CleanUps
 from holdfast.base.errors import Unknown
@@ -20,8 +20,6 @@ from holdfast.observer.observer import Observer
 from holdfast.platforms.base import Platform
 from holdfast.platforms.faults import FaultSession as FaultSession
 from holdfast.profiles import Profile
-
-T = TypeVar("T")
 
 
 class Component(Protocol):

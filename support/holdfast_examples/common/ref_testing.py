@@ -14,7 +14,6 @@ from contextlib import suppress
 from functools import cache
 from itertools import cycle, islice
 from pathlib import Path
-from typing import TypeVar
 
 import httpx
 
@@ -31,7 +30,6 @@ _WORKER_INDEX = int(os.environ.get("PYTEST_XDIST_WORKER", "gw0").removeprefix("g
 _ports = cycle(
     range(_FIRST_PORT + _WORKER_INDEX * _PORTS_PER_WORKER, _FIRST_PORT + (_WORKER_INDEX + 1) * _PORTS_PER_WORKER)
 )
-T = TypeVar("T")
 
 
 def free_port() -> int:

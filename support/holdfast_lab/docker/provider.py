@@ -9,7 +9,7 @@ from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field, replace
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 
 from hamcrest import anything, empty
 from hamcrest.core.matcher import Matcher
@@ -33,7 +33,6 @@ from holdfast_lab.node_faults import ContainerNodeFaults, cancel_all_timers
 from holdfast_lab.recipes import ARCHITECTURES, ImageSetLister, Recipe
 
 LISTING_TIMEOUT_S = 60.0  # for the container runtime of a node to start, or to list an imported image
-T = TypeVar("T")
 
 
 def _poll_nodes[T](query: Callable[[], T], expected: Matcher[Any], problem: str) -> T:

@@ -36,7 +36,7 @@ DEEP = "a: " + "[" * 100_000
         (CATALOGUE + "document: {Goals: {Speed: WB-900}}", "needs a list of ids"),
         (CATALOGUE + "document: {Goals: {Speed: [WB-901]}}", "WB-901, which is not the id of any promise"),
         ("", "needs the key `requirements`"),
-        pytest.param(DEEP, "50 levels", id="deep"),
+        pytest.param(DEEP, "maximum nesting depth", id="deep"),
     ],
 )
 def test_a_catalogue_error_names_the_file_and_the_mistake(tmp_path: Path, text: str, expected: str) -> None:
@@ -81,7 +81,7 @@ def test_a_kubeconfig_is_read_however_it_was_saved(tmp_path: Path, content: byte
     ("token", "expected"),
     [
         *(("*secret", "alias"), ("!secret a", "tag"), ('"secret', "not YAML"), ("a, exec: secret", "`exec`")),
-        pytest.param(DEEP.removeprefix("a: "), "50 levels", id="deep"),
+        pytest.param(DEEP.removeprefix("a: "), "maximum nesting depth", id="deep"),
     ],
 )
 def test_a_kubeconfig_error_shows_no_credential(tmp_path: Path, token: str, expected: str) -> None:

@@ -26,6 +26,7 @@ from holdfast_examples.jewelry_shop.binding.installation import JewelryShop
 from holdfast_examples.jewelry_shop.binding.settings import JewelryShopSettings
 from support.tests import diagnoses
 from support.tests.explained import raises_explained, texts
+from support.tests.fakes.platforms import on_cluster
 from support.tests.fakes.shop_profile import SHOP
 
 NS = "jewelry-shop"
@@ -105,6 +106,7 @@ def shop(
     system = SimpleNamespace(
         cluster=cluster, profile=profile, namespace=NS, components=[database], parts=parts, clients=ClientTimeouts
     )
+    system.platform = on_cluster(cast(Any, cluster))
     system.own = JewelryShopSettings(**profile.own)
     system.observer = SimpleNamespace(refusing=lambda places: {(ip, port) for ip, port in places if port != 8080})
     system.service_reader = ServiceReader(cast(Any, cluster), profile, parts)

@@ -23,6 +23,7 @@ from holdfast_examples.jewelry_shop.binding import counters, health_pages, logge
 from support.tests.controls.control import fake
 from support.tests.explained import raises_explained
 from support.tests.fakes.faults_fakes import FakeCluster, ready_pod
+from support.tests.fakes.platforms import on_cluster
 
 OK: dict[str, Any] = {"status": "ok"}
 AWAY = {"status": "unavailable", "reason": "no answer", "message": "no answer"}
@@ -201,7 +202,8 @@ def with_guests(cluster: FakeCluster) -> Any:
     for name in ("a", "guest", "just-begun"):
         cluster.put("pods", ready_pod(name) | {"spec": {"containers": [{"name": "django"}]}}, "shop")
     parts = fake(pods=lambda _: [fake(name="a")])
-    return fake(cluster=cluster, namespace="shop", profile=fake(entries=["django"]), parts=parts)
+    profile = fake(entries=["django"])
+    return fake(cluster=cluster, platform=on_cluster(cluster), namespace="shop", profile=profile, parts=parts)
 
 
 def test_metrics_of_foreign_pods_are_ignored() -> None:

@@ -38,7 +38,7 @@ def world_after(record: InjectedFault, pod: Pod) -> Any:
     world.things.get(Injector).injected = [record]
     world.things.put(full_recovery.PodsLostAtOnce())
     world.installation.parts = fake(ready_pods=lambda _: [pod], state=lambda _: fake(ready=[pod], complaints=list))
-    world.installation.cluster.now.return_value = CLUSTER_NOW
+    world.installation.platform.now.return_value = CLUSTER_NOW
     return world
 
 

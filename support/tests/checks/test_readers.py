@@ -24,6 +24,7 @@ from holdfast.scenario.platform.workloads import WorkloadReader
 from holdfast_examples.common.binding.rejections import is_rejected_because
 from holdfast_examples.jewelry_shop.binding.settings import JewelryShopSettings
 from support.tests.explained import raises_explained
+from support.tests.fakes.platforms import on_cluster
 from support.tests.fakes.shop_profile import SHOP
 
 PROFILE = SHOP
@@ -108,6 +109,7 @@ def system_of(memory: Memory) -> Any:
     cluster: Any = memory
     system = SimpleNamespace(
         cluster=cluster,
+        platform=on_cluster(cluster),
         profile=PROFILE,
         missing_secret_effects={},
         secret_lengths={},

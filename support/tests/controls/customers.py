@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import replace
-from typing import Any, TypeVar
+from typing import Any
 
 from holdfast.faults.base import Injection
 from holdfast.scenario.incident import Incident
@@ -26,7 +26,6 @@ INJECTION = Injection(fake(kind="frozen", target="db-0", seconds=60.0), "", "", 
 BAR = takeover(20, 2)
 _LASTS_S = 120.0
 NO_WORLD: Any = None  # the control sets its own
-Kind = TypeVar("Kind", bound=Incident)
 SETTINGS = failover_settings({"ttl": 20, "loop_wait": 2}, ClientTimeouts())
 
 

@@ -7,10 +7,9 @@ import selectors
 import time
 from collections.abc import Coroutine
 from time import monotonic
-from typing import Any, TypeVar
+from typing import Any
 from unittest.mock import patch
 
-T = TypeVar("T")
 _TICK_S = 1e-6  # for each turn of the loop: what happens later has a later time
 
 

@@ -6,13 +6,12 @@ import asyncio
 import json
 import socket
 from collections.abc import Awaitable, Callable, Coroutine, Mapping
-from typing import Any, TypeVar
+from typing import Any
 
 import pytest
 
 from support.tests.fakes import idle_clock
 
-T = TypeVar("T")
 ConnectionHandler = Callable[[asyncio.StreamReader, asyncio.StreamWriter], Awaitable[None]]
 CLOSED_PORT = 1  # a port of 127.0.0.1 on which nobody listens
 

@@ -10,7 +10,6 @@ from datetime import timedelta
 import pytest
 
 from holdfast.base.errors import Refusal
-from holdfast.clusters import choice
 from holdfast.commands import cluster_commands
 from holdfast.facts.redaction import REDACTOR
 from holdfast.journeys import repeated
@@ -205,7 +204,7 @@ def test_status_lists_leftovers_on_an_existing_cluster_until_dismissed(monkeypat
     monkeypatch.setattr(agents, "unversioned_observer_warnings", lambda _: [])
     platform = fake(status=lambda: fake(name="existing", summary="answers", nodes=[], running=True))
     where = fake(platform=platform, connect=lambda: cluster, profiles={"p": fake(cluster=fake(namespace="x"))})
-    monkeypatch.setattr(choice, "choose_and_export", lambda _: where)
+    monkeypatch.setattr("holdfast.runner.platform_choice.choose_and_export", lambda _: fake(cluster=where))
     for prefix in ("hf1", "hf2", "hf3"):
         leave(cluster, prefix)
 

@@ -14,7 +14,6 @@ import yaml
 from holdfast import cli
 from holdfast.base.errors import ExitCode
 from holdfast.base.progress import ProgressReporter
-from holdfast.clusters import choice
 from holdfast.clusters.asleep import FORMER_REPLICAS_ANNOTATION
 from holdfast.clusters.base import ClusterStatus
 from holdfast.profiles import known_profiles, load_profile
@@ -211,7 +210,7 @@ def test_status_lists_deployed_and_scaled_down_systems(
     monkeypatch.setattr("holdfast.observer.agents.unversioned_observer_warnings", lambda _: [])
     monkeypatch.setattr("holdfast.commands.run_status.describe_runs", lambda _: ["run r1 in shop: active"])
     monkeypatch.setattr("holdfast.faults.intents.read_all", lambda _: [MagicMock(run="r1", target="db-0")])
-    monkeypatch.setattr(choice, "choose_and_export", lambda _: where)
+    monkeypatch.setattr("holdfast.runner.platform_choice.choose_and_export", lambda _: MagicMock(cluster=where))
     monkeypatch.setattr(
         systems, "deployed_namespaces", lambda _: {"jewelry-shop": "jewelry-shop", "patroni": "databases"}
     )

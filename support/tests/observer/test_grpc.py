@@ -83,6 +83,7 @@ def test_a_timeout_or_another_protocol_gives_status_0() -> None:
         async def talk(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
             await reader.read(1)
             writer.write(answer)
+            await reader.read()  # keeps the connection open
 
         listening = await asyncio.start_server(talk, "127.0.0.1", 0)
         port = listening.sockets[0].getsockname()[1]

@@ -232,7 +232,7 @@ BEYOND = {
     "chain": ("a0: &a0 [1]\n" + "".join(f"a{n + 1}: &a{n + 1} [*a{n}]\n" for n in range(99)), "50 levels"),
     "long aliases": (f"a: &a {'x' * 100_000}\nb: [{'*a,' * 1000}]", "1 MB, with aliases"),
     "variables": (f"variables: {{A: {'x' * 500_000}}}\nb: {'${A}' * 100_000}", "limit of 1 MB"),
-    "levels": ("a: " + "[" * 100_000 + "]" * 100_000, "50 levels"),
+    "levels": ("a: " + "[" * 100_000 + "]" * 100_000, "maximum nesting depth"),
     "size": ("# comment\n" * 200_000, "1 MB"),
     "entries": (entries(30_000), "100,000 keys"),
     "mistakes": (entries(3000, "deploymnet"), "more than 50 mistakes"),

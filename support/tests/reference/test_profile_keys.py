@@ -58,6 +58,8 @@ def sections_at(value: Any, path: tuple[str, ...]) -> Iterator[dict[str, Any]]:
 
 def profile_for(place: Place) -> dict[str, Any]:
     """Return a copy of the part of the fixture that has a section. A small profile is quicker to validate."""
+    if place.path[:1] == ("compose",):  # it excludes `cluster`, which the fixture has
+        return {"promises": [], "compose": {"project": "a"}}
     is_self_contained = place.path and place.path[0] != "allow"
     keys = ("promises", "cluster", "clients", place.path[0]) if is_self_contained else fixture()
     return copy.deepcopy({key: fixture()[key] for key in keys})
@@ -77,6 +79,8 @@ def is_accepted(place: Place, key: str) -> bool:
     sections = list(sections_at(profile, place.path))
     if any(key in section for section in sections):
         return is_valid(profile)
+    if key == "compose":
+        return is_valid({"promises": [], key: {"project": "a"}})
     values = [value for value in VALUES if value != place.model.model_fields[key].default]
     for section in sections:
         original = dict(section)

@@ -318,6 +318,6 @@ def test_environment_values_are_merged_and_redacted(tmp_path: Path) -> None:
 
 def test_the_lock_file_pins_the_renderer_and_names_no_registry() -> None:
     lock = json.loads((folders.reports_dir() / "package-lock.json").read_text())
-    assert lock["packages"]["node_modules/allure"]["version"].startswith("3.18.")
+    assert lock["packages"]["node_modules/allure"]["version"] == lock["packages"][""]["dependencies"]["allure"]
     assert all("resolved" not in package for package in lock["packages"].values())
     assert all("integrity" in package for name, package in lock["packages"].items() if name)

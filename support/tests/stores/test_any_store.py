@@ -305,7 +305,7 @@ def test_the_replica_to_freeze_is_chosen_by_its_synchronous_role(
 ) -> None:
     pods = [replace(POD, name=name) for name in NAMES[1:]]
     incident = MagicMock()
-    incident.store.synchronous.return_value, incident.store.followers.return_value = [synchronous], pods
+    incident.store = fake(synchronous=lambda *_: [synchronous], followers=lambda *_: pods, freeze_fault=MagicMock())
     monkeypatch.setattr(failures, "prepare_failover", lambda *_: incident)
     failures.freeze_replica(MagicMock(), "database", role, 40)
     (frozen,), _ = incident.store.freeze_fault.call_args.args

@@ -15,7 +15,7 @@ from support.tests.profiles.test_settings import written
 from support.tests.stores.lab import STORES_NAMESPACE, FakeStoreCluster
 from support.tests.stores.test_one_database import build_world
 
-PODS = [SimpleNamespace(name=f"kafka-{number}", ip=f"10.0.0.{number}") for number in range(3)]
+PODS = [SimpleNamespace(name=f"kafka-{number}", ip=f"10.0.0.{number}", other_hosts=()) for number in range(3)]
 NEVER = str(2**63 - 1)
 
 

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Callable, Sequence
-from typing import TypeVar
 
 from hamcrest.core.base_matcher import BaseMatcher
 from hamcrest.core.description import Description
@@ -20,8 +19,6 @@ from holdfast.base.explanation import (
     findings_among,
     starts_with_slow_settings,
 )
-
-T = TypeVar("T")
 
 
 class PlainDescription(StringDescription):

@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import UTC, datetime
 from functools import cache, partial
-from typing import Any, TypeVar
+from typing import Any
 
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.explanation import Complaint
@@ -60,7 +60,6 @@ _DISRUPTIVE_TAGS = {"disruptive", "destructive"}
 _NODE_FAULT_TAGS = {"needs.node_power", "needs.node_network"}
 _DRAIN_AND_ZONE_TAGS = {"needs.drain", "needs.zones"}  # these hit whatever the profile has on a node or in a zone
 
-T = TypeVar("T")
 ReferenceCheck = Callable[[], Sequence[str]]  # returns one message for each problem
 PlannedScenario = tuple[str, set[str]]  # the feature's title and the scenario's tags
 ScenarioPlan = tuple[list[PlannedScenario], dict[str, list[Skip]], list[tuple[FeatureTarget, Any]]]

@@ -164,7 +164,7 @@ def pull_warning(cluster: Cluster, pod: Json, source: ObserverSection) -> str:
 
 def container_spec_of(pod: Json, container: str) -> Json:
     """Return the spec of a pod's container or native sidecar."""
-    specs = [*pod["spec"]["containers"], *pod["spec"].get("initContainers", [])]
+    specs: list[Json] = [*pod["spec"]["containers"], *pod["spec"].get("initContainers", [])]
     return next(spec for spec in specs if spec["name"] == container)
 
 

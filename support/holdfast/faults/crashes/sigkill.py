@@ -10,7 +10,6 @@ import signal
 from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field
-from typing import TypeVar
 
 from hamcrest import equal_to
 
@@ -30,8 +29,6 @@ from holdfast.kube.errors import ApiError
 from holdfast.kube.kinds import Json
 from holdfast.kube.lookups import find
 from holdfast.kube.rbac import Permission
-
-T = TypeVar("T")
 
 KILLED = 128 + signal.SIGKILL  # the exit code of a process that SIGKILL has ended
 _KUBELET_REPORT_S = 30.0  # how long the kubelet may take to report that a container has ended

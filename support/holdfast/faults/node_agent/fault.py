@@ -9,7 +9,7 @@ from abc import abstractmethod
 from collections.abc import Callable, Iterable, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field
-from typing import ClassVar, TypeVar
+from typing import ClassVar
 
 from hamcrest import equal_to
 
@@ -37,9 +37,6 @@ _SANDBOXED = re.compile("gvisor|runsc|kata|firecracker", re.IGNORECASE)
 _EXPIRY_MARGIN_S = 0.5  # after the agents' own timers have expired
 _END_TIMEOUT_S = 3.0  # if the "end" command times out, deleting the Job ends the fault
 _MAX_PARALLEL_NODES = 64
-
-T = TypeVar("T")
-R = TypeVar("R")
 
 
 def why_no_agent(profile: Profile) -> str:

@@ -15,6 +15,6 @@ KIND = Kind(
     find_node_pool,
     discover,
     discover_services=discover_services,
-    requires=("kafka-python>=3,<3.1",),
+    requires=("kafka-python>=3.0,<3.1",),
     companions={ControllersSection: Workload},
 )

@@ -137,7 +137,7 @@ class Kafka(
             *rules.detect_hidden_settings(settings),
         ]
 
-    def why_down(self) -> Sequence[str]:
+    def why_down(self) -> Sequence[Complaint]:
         """Return the settings that block producers or consumers while one broker is down."""
         settings = self._fetch_settings()
         return [

@@ -14,7 +14,7 @@ KIND = Kind(
     MongoDB,
     companions={ArbiterSection: Workload},
     discover_services=discover_services,
-    requires=["pymongo>=4.13,<5"],
+    requires=["pymongo>=4.21,<5"],
     runs=find_mongodb_container,
     discover=discover_databases,
 )

@@ -18,5 +18,5 @@ KIND = Kind(
     runs=find_mysql_container,
     discover=discover_databases,
     discover_services=discover_services,
-    requires=("pymysql>=1.1.1,<1.3",),
+    requires=("pymysql>=1.2,<1.3",),
 )

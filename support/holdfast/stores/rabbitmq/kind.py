@@ -15,5 +15,5 @@ KIND = Kind(
     find_rabbitmq_container,
     discover,
     discover_services=discover_services,
-    requires=["pika>=1.3.2,<2"],
+    requires=["pika>=1.5,<2"],
 )

@@ -8,7 +8,7 @@ from abc import abstractmethod
 from collections.abc import Callable, Iterable, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field
-from typing import ClassVar, TypeVar
+from typing import ClassVar
 
 from holdfast.base.errors import ExplainedError, Skipped, unsafe_target
 from holdfast.faults.intents import Remedy
@@ -19,9 +19,6 @@ from holdfast.platforms.compose.faults import sharing
 from holdfast.platforms.compose.faults.attached import Owner
 from holdfast.platforms.compose.faults.helper import Helper
 from holdfast.platforms.compose.project import Container, Project
-
-T = TypeVar("T")
-R = TypeVar("R")
 
 
 @dataclass
