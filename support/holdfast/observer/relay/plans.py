@@ -17,7 +17,7 @@ def continuation_of(plan: Spec, rates: Mapping[str, float], attempts_made: int, 
     It has no slow start of its own. The rates are the result of the first one, and a slow start waits for responses,
     so it could not time an outage.
     """
-    continued: Json = copy.deepcopy(plan) | {"slow_start": False, "deadline_s": _UNCONFIRMED_S}
+    continued: Spec = copy.deepcopy(plan) | {"slow_start": False, "deadline_s": _UNCONFIRMED_S}
     if plan["most"]:
         continued["most"] = max(1, plan["most"] - attempts_made)
     for probe in continued["probes"]:
