@@ -77,6 +77,11 @@ def watch_marker_file(run_dir: Path) -> Path:
     return run_dir / ".watch"
 
 
+def watch_features_dir() -> Path:
+    """Return the folder for the feature files that a watch generates."""
+    return latest_dir() / "watch"
+
+
 def is_watch_run() -> bool:
     """Return whether the current run is one of `holdfast watch`."""
     return watch_marker_file(results_dir().parent).exists()

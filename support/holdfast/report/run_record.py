@@ -26,7 +26,6 @@ from holdfast.facts import folders
 UNFINISHED = "The run has not finished: it is still in progress, has crashed, or was killed."
 _FILE = "run.json"
 _OUTCOME_FILES = ("results.json", "metrics.prom", "summary.md", "index.html", "catalogue.html", folders.JUNIT_FILE)
-_WATCH_PROJECT = "watch"
 
 _current: RunRecord | None = None  # forked workers inherit it
 
@@ -71,7 +70,7 @@ class RunRecord:
             _delete_outcome_files(self._latest)  # another run may just have ended
             self._write(file, UNFINISHED)
             with suppress(Refusal), _watch_project_lock(self._latest):  # a watch in progress still needs its features
-                shutil.rmtree(self._latest / _WATCH_PROJECT, ignore_errors=True)
+                shutil.rmtree(folders.watch_features_dir(), ignore_errors=True)
 
     def publish_unfinished(self) -> None:
         """Write the summary, exports and JUnit files that stay if this run is killed."""
@@ -216,17 +215,17 @@ def watch_project_dir() -> Iterator[Path]:
         with _locked_file(latest):  # or a starting run, which holds the watch lock briefly, would look like a watch
             held.enter_context(_watch_project_lock(latest))
         try:
-            yield latest / _WATCH_PROJECT
+            yield folders.watch_features_dir()
         finally:
             with _locked_file(latest) as file:
                 if _current and not _current.is_last(file):  # it would become part of the later run's report
-                    shutil.rmtree(latest / _WATCH_PROJECT, ignore_errors=True)
+                    shutil.rmtree(folders.watch_features_dir(), ignore_errors=True)
 
 
 def _watch_project_lock(latest: Path) -> AbstractContextManager[None]:
     def refuse(holder: str) -> None:
         remedy = "Wait until it has ended, or start this watch in another workspace."
-        raise Refusal(f"{latest / _WATCH_PROJECT} is in use by {holder}.", remedy, ExitCode.CONFLICT)
+        raise Refusal(f"{folders.watch_features_dir()} is in use by {holder}.", remedy, ExitCode.CONFLICT)
 
     return exclusive_lock(latest / ".watch.lock", "another watch", refuse)
 

@@ -16,8 +16,8 @@ from behave.runner import Runner
 from behave.runner_util import FeatureListParser
 
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.base.paths import feature_dirs, is_user_feature, shipped_dir, shipped_features, workspace_dir
-from holdfast.facts.folders import reports_dir
+from holdfast.base.paths import feature_dirs, is_user_feature, package_dir, shipped_dir, shipped_features, workspace_dir
+from holdfast.facts.folders import reports_dir, watch_features_dir
 from holdfast.profiles import load_profile, profile_names
 
 RUNNER_CLASS = "holdfast.runner.runner:HoldfastRunner"
@@ -67,6 +67,8 @@ def find_project(paths: Sequence[str], steps: str = "steps", environment: str = 
         listed = FeatureListParser.parse_file(first[1:]) if os.path.isfile(first[1:]) else []
         first = listed[0].filename if listed else first[1:]
     start = Path(first).resolve()
+    if start.is_relative_to(watch_features_dir().resolve()):
+        return package_dir() / "commands/watch/project"
     for folder in (start, *start.parents):
         if (folder / steps).is_dir() or (folder / environment).is_file():
             return folder

@@ -136,7 +136,8 @@ def test_the_command_continues_the_last_run_and_tells_chat_and_workflow_how_it_e
         return command.test([], nodes=1, jobs=1, seed=None, notify="chat", failed=failed, in_cluster=False)
 
     monkeypatch.setattr(folders, "workspace_dir", lambda: home)
-    monkeypatch.setattr(command, "choice", MagicMock(choose_and_export=lambda _: where, choose_profiles=lambda _: {}))
+    chosen = MagicMock(cluster=where, profiles={}, tested_profiles=dict)
+    monkeypatch.setattr(command.platform_choice, "choose_and_export", lambda _: chosen)
     monkeypatch.setattr(command, "behave", at_home)
     monkeypatch.setattr(command, "post_to_webhook", lambda text, _: told.append(text))
     monkeypatch.setattr(report, "build_run", lambda folder, **_: folder)  # Allure takes seconds

@@ -1,6 +1,7 @@
-"""Chooses the traffic that a watch measures, and writes a small behave project with a scenario for each.
+"""Chooses the traffic that a watch measures, and writes a feature file for each.
 
-It is a project of its own, so that neither the team's hooks nor its steps run during a release.
+They use the hooks and steps in `project/`, so that the team's own do not run during a release. No Python file is
+written, because a service that mounts the workspace may restart when one appears.
 """
 
 from __future__ import annotations
@@ -14,9 +15,6 @@ from holdfast.base.files import write_atomically
 from holdfast.profiles import Profile
 from holdfast.profiles.watch import NO_SERVICE_REASON, WatchLimits
 from holdfast.runner.feature_targets import FeatureTarget, target_of_entry
-
-_ENVIRONMENT = "from holdfast.runner.hooks import *\nfrom holdfast.commands.watch.hooks import before_features\n"
-_STEPS = "import holdfast.commands.watch.steps\n"
 
 
 @dataclass(frozen=True, slots=True)
@@ -108,10 +106,10 @@ def feature_text(traffic: WatchedTraffic, limits: WatchLimits) -> str:
     return "\n".join(lines) + "\n"
 
 
-def write_project(folder: Path, planned: Mapping[str, WatchedTraffic], limits: Mapping[str, WatchLimits]) -> list[Path]:
-    """Write the project into a folder, and return its feature files. `limits` has those of each profile."""
-    write_atomically(folder / "environment.py", _ENVIRONMENT)
-    write_atomically(folder / "steps" / "watch_steps.py", _STEPS)
+def write_features(
+    folder: Path, planned: Mapping[str, WatchedTraffic], limits: Mapping[str, WatchLimits]
+) -> list[Path]:
+    """Write the feature files into a folder, and return them. `limits` has those of each profile."""
     return [
         write_atomically(folder / traffic.section / name, feature_text(traffic, limits[traffic.target.profile]))
         for name, traffic in planned.items()

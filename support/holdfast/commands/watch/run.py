@@ -85,7 +85,7 @@ class Watch:
             record.writes_html = self._request.render
             planned = self._plan()
             with run_record.watch_project_dir() as project_dir:
-                return self._measure(plan.write_project(project_dir, planned, self._limits))
+                return self._measure(plan.write_features(project_dir, planned, self._limits))
 
     def _measure(self, features: Sequence[Path]) -> int:
         request = self._request

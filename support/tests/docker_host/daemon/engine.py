@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
+import contextlib
 import json
 import os
 import resource
-import select
 import shutil
 import signal
 import subprocess
@@ -118,14 +118,11 @@ def _end_pid_namespace() -> None:
         unshare = int(_PID_FILE.read_text())
         if str(_CONFIG) not in Path(f"/proc/{unshare}/cmdline").read_text():
             return  # it has exited, and another process may have its id
-        pidfd = os.pidfd_open(int(run(["pgrep", "--parent", str(unshare)]).stdout))
+        dockerd = int(run(["pgrep", "--parent", str(unshare)]).stdout)
     except FileNotFoundError, ProcessLookupError, CommandFailed:
         return
-    try:
-        for signal_number in (signal.SIGTERM, signal.SIGKILL):
-            signal.pidfd_send_signal(pidfd, signal_number)
-            exited, _, _ = select.select([pidfd], [], [], _TIMEOUT_S)
-            if exited:
-                return
-    finally:
-        os.close(pidfd)
+    for signal_number in (signal.SIGTERM, signal.SIGKILL):
+        with contextlib.suppress(ProcessLookupError):
+            os.kill(dockerd, signal_number)
+        if run(["timeout", str(_TIMEOUT_S), "tail", f"--pid={dockerd}", "-f", os.devnull], check=False).returncode == 0:
+            return

@@ -17,12 +17,20 @@ REQUEST, ACK, EXCL, CREATE, APPEND, DUMP = 0x1, 0x4, 0x200, 0x400, 0x800, 0x300 
 _ERROR, _DONE = 2, 3  # types of netlink messages
 _NESTED = 0x8000
 _NEWNET = 0x40000000
+_PIDFD_SEND_SIGNAL = 424  # the same number on every architecture
 _CAP_ACK, _SOL_NETLINK, _SNDBUFFORCE, _RCVBUFFORCE = 10, 270, 32, 33
 _BUFFER = 8 << 20  # bytes: a transaction is one datagram, with a few rules for each address
 
 
 class Impossible(Exception):
     """The fault cannot be injected on this node or pod, for the reason in the message. Nothing was changed."""
+
+
+def send_signal(process: int, number: int) -> None:
+    """Signal the process of a descriptor for /proc/<pid>. conda-forge's Python has no `signal.pidfd_send_signal`."""
+    if LIBC.syscall(_PIDFD_SEND_SIGNAL, process, number, None, 0):
+        code = ctypes.get_errno()
+        raise OSError(code, os.strerror(code))
 
 
 def read(pid: int | str, name: str) -> str:

@@ -108,7 +108,7 @@ def fill_memory(limit: int, main_pid: int, wait_for_begin: WaitForBegin) -> None
     for score in (0, _OOM_SCORE):
         with contextlib.suppress(PermissionError):  # a negative score needs CAP_SYS_RESOURCE
             (PROC / "self/oom_score_adj").write_text(str(score))
-    file = os.memfd_create("holdfast")
+    file = kernel.LIBC.memfd_create(b"holdfast", 0)  # conda-forge's Python has no `os.memfd_create`
     wait_for_begin()
     for offset in range(0, limit, _CHUNK_BYTES):
         if kernel.state(main_pid) in "ZX":

@@ -53,7 +53,7 @@ class Crash:
                 process = os.open(kernel.PROC / str(pid), os.O_RDONLY | os.O_DIRECTORY)
                 try:
                     if self._container in kernel.read(pid, "cgroup"):
-                        signal.pidfd_send_signal(process, number)
+                        kernel.send_signal(process, number)
                         count += 1
                 finally:
                     os.close(process)
