@@ -45,9 +45,11 @@ from holdfast.report.page.style import STYLE
 from holdfast.report.watch_figures import FIGURE_NAMES, watch_rows
 
 # Allure changes the URL without a `hashchange` event, so only this page's links and going back show or hide the page.
+# The page has a fragment of its own, because Allure replaces an empty one.
 _SCRIPT = """
-const first=()=>document.documentElement.classList.toggle('first',!location.hash);addEventListener('hashchange',first);
-first();
+if(!location.hash)history.replaceState(null,'','#summary');
+const first=()=>document.documentElement.classList.toggle('first',location.hash==='#summary');
+addEventListener('hashchange',first);first();
 document.querySelectorAll('#first [data-card]').forEach(button=>
 button.onclick=()=>document.getElementById(button.dataset.card).scrollIntoView());
 addEventListener('beforeprint',()=>document.querySelectorAll('#first details').forEach(fold=>fold.open=true))
@@ -102,7 +104,7 @@ def render(
     ]
     show_first_page = "document.documentElement.classList.add('first')"
     return (
-        f'<style>{STYLE}</style><a id="to-first" href="#" onclick="{show_first_page}">First page</a>'
+        f'<style>{STYLE}</style><a id="to-first" href="#summary" onclick="{show_first_page}">First page</a>'
         f'<main id="first"><div>{"".join(parts)}</div></main><script>{_SCRIPT}</script>'
     )
 

@@ -17,10 +17,11 @@ from behave.runner_util import FeatureListParser
 
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.paths import feature_dirs, is_user_feature, package_dir, shipped_dir, shipped_features, workspace_dir
-from holdfast.facts.folders import reports_dir, watch_features_dir
+from holdfast.facts.folders import watch_features_dir
 from holdfast.profiles import load_profile, profile_names
 
 RUNNER_CLASS = "holdfast.runner.runner:HoldfastRunner"
+_WATCH_PROJECT = package_dir() / "commands/watch/project"
 RUNNER = f"--runner={RUNNER_CLASS}"
 FORMATTER = "holdfast.report.formatter:HoldfastFormatter"
 CONSOLE = "holdfast.runner.console.formatter:ConsoleFormatter"
@@ -68,7 +69,7 @@ def find_project(paths: Sequence[str], steps: str = "steps", environment: str = 
         first = listed[0].filename if listed else first[1:]
     start = Path(first).resolve()
     if start.is_relative_to(watch_features_dir().resolve()):
-        return package_dir() / "commands/watch/project"
+        return _WATCH_PROJECT
     for folder in (start, *start.parents):
         if (folder / steps).is_dir() or (folder / environment).is_file():
             return folder
@@ -156,7 +157,7 @@ def _strip_line_number(path: str) -> str:
 
 def require_holdfast_runner(runner: object, home: Path) -> None:
     """Raise Refusal if the project in the folder `home` would run without holdfast's checks, or in no workspace."""
-    if not any(home.resolve().is_relative_to(folder) for folder in (workspace_dir(), reports_dir().resolve())):
+    if home != _WATCH_PROJECT and not home.resolve().is_relative_to(workspace_dir()):
         if (home / "support/holdfast").is_dir():
             problem = f"This behave belongs to another checkout, {workspace_dir()}."
             remedy = f"Remove {home / '.venv'} if it is a copy, and run `.ci/uv sync` there."

@@ -197,7 +197,7 @@ def judge(bounds: Downtime, limit: float, evidence: MeasurementEvidence, needed:
     if not bounds.recovered:
         return Verdict("inconclusive", f"down for {bounds}: the traffic must run longer to show a lasting recovery")
     if bounds.upper > limit:
-        return Verdict("inconclusive", f"{summary}: a higher request rate is needed to measure this more precisely")
+        return Verdict("inconclusive", f"{summary}: the limit lies between the bounds")
     if evidence.confirmed_after < needed:
         reason = f"only {evidence.confirmed_after} of the required {needed} requests succeeded after the fault"
         return Verdict("inconclusive", reason, MeasurementFlaw.TOO_FEW_SUCCESSES)

@@ -19,7 +19,7 @@ import httpx
 
 COMMON = Path(__file__).parent
 LOOPBACK_IP = "127.0.0.1"
-PYTHON = Path(sys.base_prefix, "bin", "python3")  # the virtualenv's interpreter would also see the tests' packages
+PYTHON = Path("/usr/bin/python3")  # Debian's, as in the images
 PROCESS_TIMEOUT_S = 60.0  # for a process to start or exit on a busy machine; it usually takes a second
 POLL_INTERVAL_S = 0.05  # the poll interval
 _PACKAGE_CACHE = Path(sys.prefix, "reference-packages")  # installed and compiled once for all pytest workers

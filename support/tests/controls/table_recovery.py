@@ -33,6 +33,7 @@ from support.tests.controls.customers import (
     failover,
     happened,
 )
+from support.tests.fakes.platforms import on_cluster
 from support.tests.fakes.shop_profile import SHOP as PROFILE
 from support.tests.stores.test_database_recovery import NOT_READY
 
@@ -64,6 +65,7 @@ def breaker_over(pod: Any) -> Injector:
     cluster = fake(list=lambda *_, **__: [])
     parts = fake(pods=lambda _: [pod])
     system = fake(profile=PROFILE, parts=parts, recovery_promise_id="JS-1152", cluster=cluster, namespace="shop")
+    system.platform = on_cluster(cluster)
 
     def eventually(observe: Any, matcher: Any, _: float, reason: str, **__: Any) -> Any:
         return waiting.eventually(observe, matcher, 0.05, reason)

@@ -164,7 +164,7 @@ def test_a_tool_comes_from_the_path_then_conda_forge_then_the_extra(on_path, too
 @pytest.mark.process
 def test_a_node_on_the_path_is_used_only_if_it_has_npm(on_path, tool, tmp_path):
     node = replace(toolchain.NODE, in_extra=tool.in_extra)
-    on_path("node", "echo v24.0.0")
+    on_path("node", "echo v26.0.0")
     assert toolchain.find(node, ProgressReporter()) == tmp_path / "packaged"
     on_path("npm", "true")
     assert toolchain.find(node, ProgressReporter()) == tmp_path / "bin/node"

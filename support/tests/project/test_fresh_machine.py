@@ -113,8 +113,9 @@ def test_a_pip_install_builds_images_and_has_node(arguments, clone, venv, tmp_pa
 def test_uv_is_installed_by_a_python_without_pip(has_ensurepip, tmp_path):
     if not has_ensurepip and not shutil.which("apt-get"):
         pytest.skip("only Debian and its derivatives ship Python without ensurepip")
+    python = PYTHON if has_ensurepip else "/usr/bin/python3"  # Debian's pip is for Debian's Python
     reject_venv = "" if has_ensurepip else '[ "$2" != venv ] || exit 1'
-    write_script(tmp_path / "python", f'#!/bin/sh\n{reject_venv}\nexec {PYTHON} -S "$@"\n')  # -S hides pip
+    write_script(tmp_path / "python", f'#!/bin/sh\n{reject_venv}\nexec {python} -S "$@"\n')  # -S hides pip
     env = bare_environment(tmp_path) | {"HOLDFAST_PYTHON": str(tmp_path / "python")}
     assert run([shipped_dir() / ".ci/uv", "--version"], tmp_path, env).startswith("uv ")
 

@@ -33,6 +33,7 @@ def test_an_outage_within_the_limit_passes_and_no_secret_is_written(team, site):
     login = base64.b64encode(f"bob:{PASSWORD}".encode()).decode()
     assert set(site.requests) == {(f"/prices?sig={SIGNATURE}&pin=42", f"Basic {login}")}
     assert not re.findall(rf"horse9|{SIGNATURE}|pin=42|{login}", output + team.all_written())
+    assert list(team.folder.rglob("*.py")) == [], "a service that mounts the folder would reload"
 
 
 def test_a_page_that_already_fails_is_quoted_without_secrets_and_the_command_is_not_run(team, site):
@@ -49,7 +50,7 @@ def test_an_unreachable_url_is_one_sentence(team):
         unused.bind(("127.0.0.1", 0))
         url = f"http://127.0.0.1:{unused.getsockname()[1]}"
         code, output = team.watch("--url", f"{url}/?sig={SIGNATURE}", "--", "touch", "ran")
-    assert code == ExitCode.COMMAND_NOT_RUN, output
+    assert code == ExitCode.NO_PLATFORM, output
     sentence = (
         rf"holdfast: {url} cannot be reached from this machine[^\n.]*refused\): start it, or correct the port\.\n"
     )

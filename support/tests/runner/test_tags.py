@@ -155,6 +155,7 @@ ONLY_FOR_TEAMS = {
     "the error rate stays below {share:Percent}",
     "{who:Somebody} opens the website",
     '{who:Somebody} opens the page "{path}"',
+    'the client "{client}" is run again and again',
     "the page loads",
     "the page loads within {limit:Duration}",
     "the response status is {status:Count}",

@@ -58,7 +58,7 @@ def nodes(tmp_path_factory: pytest.TempPathFactory, monkeypatch: pytest.MonkeyPa
     monkeypatch.setattr(ledger, "run_checkers", lambda read, checkers, **_: run_checkers(read, checkers, 1, 1))
     with real_agent(tmp_path_factory.mktemp("one")) as one, real_agent(tmp_path_factory.mktemp("two")) as two:
         cluster = LoopbackNodes(Cluster(one), Cluster(two))
-        monkeypatch.setattr(handover, "is_being_removed", lambda _, node: node in cluster.cordoned)
+        monkeypatch.setattr("holdfast.observer.in_cluster.is_being_removed", lambda _, node: node in cluster.cordoned)
         yield cluster
         for node in cluster.agents:
             cluster.stop_traffic_on(node)
@@ -74,7 +74,7 @@ def watch(world: Any, nodes: Any, count: Callable[[], int], *, is_sudden: bool) 
     world.suite.settings = settings_from({})
     observer: Any = world.installation.observer
     real = ClusterObserver(nodes, "run")
-    for name in ("start", "standby_for", "existing_pods", "avoided"):
+    for name in ("start", "standby_for", "existing_pods", "avoided", "is_being_removed"):
         setattr(observer, name, getattr(real, name))
     ((world.subject, entry),) = world.suite.profile.stores.items()
     start_traffic(world, begin_writing(find_any_store(world.installation, entry.noun)))

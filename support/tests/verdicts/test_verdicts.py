@@ -56,7 +56,7 @@ def test_bounds_and_evidence_decide_the_verdict(bounds, evidence, kind, flaw):
 
 def test_a_verdict_states_the_downtime_and_the_limit() -> None:
     assert str(judge(away(31, 32), 30, GOOD)) == "broken: down for 31.00 to 32.00 s (the limit is 30 s)"
-    assert "higher request rate" in judge(away(29, 32), 30, GOOD).reason
+    assert "between the bounds" in judge(away(29, 32), 30, GOOD).reason
     assert "no recovery observed" in judge(away(31, float("inf")), 30, GOOD).reason
 
 

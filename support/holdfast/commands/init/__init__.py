@@ -104,8 +104,8 @@ def init(
     yield from messages
     if may_write_profile:
         yield from _missing_clients(files[PROFILE_FILE])
-    is_compose = "\ncompose:" in files[PROFILE_FILE]
-    if not is_compose and wanted_platform() in ("", EXISTING):  # discovery has set it to the cluster's provider
+    is_new_cluster_profile = may_write_profile and "\ncompose:" not in files[PROFILE_FILE]
+    if is_new_cluster_profile and wanted_platform() in ("", EXISTING):  # discovery has set it to the cluster's provider
         yield "On your own cluster, the observer pulls its image from Docker Hub, unless you set `observer.image`."
     yield "Next: `holdfast profile check`, then `holdfast test --tags @smoke`."
     if _JOURNEY_FEATURE in files:

@@ -145,6 +145,8 @@ class ProfileCheckResult:
             yield "Nothing would run: no scenario matches the profile's `promises`."
         if policy_count := sum(_NEEDS_POLICIES in tags for _, tags in self.runnable):
             yield f"{policy_count} of them need the cluster to enforce NetworkPolicies, which only a run can verify."
+        if self.refusals:
+            yield 'Faults would be refused, for the reasons after "But:" below.'
         if self.blocked_count:
             yield f"{self.blocked_count} of them would not inject their fault until you fix the findings above."
         yield from skips.lines(self.skipped, running)

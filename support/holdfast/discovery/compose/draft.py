@@ -168,6 +168,8 @@ def _websites(
         if uses := [store.name for store in stores if _is_used(store, chain, project)]:
             entry["uses"] = uses
             comments["page"] = "a page that needs the stores in `uses`"
+        elif stores:
+            comments["workloads"] = "their settings name no store; if they need one, add `uses: [NAME]`"
         yield DiscoveredComponent("web", front.name, f"a website at {entry['url']}", entry, comments=comments)
 
 
