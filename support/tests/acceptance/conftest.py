@@ -16,10 +16,14 @@ from pathlib import Path
 import pytest
 
 from holdfast.base.errors import ExitCode
-from holdfast.base.paths import shipped_dir, state_dir
+from holdfast.base.paths import package_dir, shipped_dir, state_dir
 from holdfast.base.progress import ProgressReporter
 from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast_lab import commands, delivery, systems
+from holdfast_lab.embedded import images
+from holdfast_lab.embedded.platform import EmbeddedProvider
+from holdfast_lab.recipes import ImageSet, Recipe
+from support.tests import interpreter
 from support.tests.acceptance.harm.watch import Watch, may_inject
 
 # Minimal example systems that only these tests use.
@@ -143,6 +147,19 @@ def _images_of_single(run: Run) -> None:
     deployed = run(HOLDFAST, "up", "--with", "single")
     assert deployed.code == ExitCode.OK, deployed.problem
     run(HOLDFAST, "down", "--with", "single")
+
+
+@pytest.fixture(scope="session")
+def runner_image(run: Run) -> str:
+    """Load an observer image on which holdfast itself runs, for --in-cluster. Debian's Python is too old for that."""
+    name, folders = "localhost/holdfast/runner:1", EmbeddedProvider().folders
+    observer = (package_dir() / "observer/Containerfile").read_text()
+    files = {"python.tar": interpreter.archive(folders.archives)}
+    recipe = Recipe([name], f"{observer}ADD python.tar /usr/local/\n", files)
+    (archive,) = images.archives([ImageSet("runner", [recipe])], folders, ProgressReporter())
+    loaded = run(HOLDFAST, "load", str(archive.path))
+    assert loaded.code == 0, loaded.problem
+    return name
 
 
 def assert_refused(ran: CommandOutcome, code: ExitCode, *expected: str) -> None:

@@ -80,6 +80,7 @@ def test_the_owner_is_warned_and_nothing_is_run(run, tmp_path, command):
 )
 def test_it_is_skipped_with_the_reason(run, tmp_path, request, option, more, why):
     if option:
+        more = {"observer": {"image": request.getfixturevalue("runner_image")}}
         accounts.grant(roles := in_workspace(run, tmp_path, "exit 0", "rights").text)
         request.addfinalizer(lambda: accounts.withdraw(roles))
     ran = in_workspace(run, tmp_path, "exit 0", "test", "--tags", "@PG-115", option, **more)

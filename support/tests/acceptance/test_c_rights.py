@@ -56,7 +56,7 @@ def test_scenarios_without_faults_need_only_the_look_permissions(run: Run, roles
 
 
 @pytest.mark.usefixtures("config")
-def test_an_in_cluster_run_has_enough_permissions_and_survives_losing_its_pod(run: Run) -> None:
+def test_an_in_cluster_run_has_enough_permissions_and_survives_losing_its_pod(run: Run, runner_image: str) -> None:
     """Losses of instances with all that is needed to mend them, and strangers."""
     cluster, selector = accounts.administrator(), "holdfast.dev/role=suite"
 
@@ -66,7 +66,7 @@ def test_an_in_cluster_run_has_enough_permissions_and_survives_losing_its_pod(ru
 
     name, words = new_run_id(), ["test", "--in-cluster", "--tags", "@JS-1152 or @JS-903"]
     with ThreadPoolExecutor() as pool:
-        running = pool.submit(run, HOLDFAST, *words, env={"HOLDFAST_RUN": name})
+        running = pool.submit(run, HOLDFAST, *words, env={"HOLDFAST_RUN": name, "HOLDFAST_CHOSEN_IMAGE": runner_image})
         within(600, lambda: running.done() or bool(results()))  # seconds: the load generator may have to be built
         for pod in cluster.list("pods", "holdfast", selector):
             cluster.delete("pods", pod["metadata"]["name"], "holdfast")

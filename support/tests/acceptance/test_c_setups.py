@@ -76,12 +76,12 @@ def test_the_verdicts_on_partitions_and_drains_are_true(
     assert all(cause in verdict.for_promise(promise).results[0].message for promise, cause in broken.items()), ran.text
 
 
-def test_the_quick_verdicts_are_the_same_inside_the_cluster(run: Run, outside: Outside) -> None:
+def test_the_quick_verdicts_are_the_same_inside_the_cluster(run: Run, outside: Outside, runner_image: str) -> None:
     def states(verdict: RunVerdict) -> dict[str, str]:
         return {judged.id: judged.state for judged in verdict.judged if judged.id != "PG-110"}  # it is no quick one
 
     before, expected = outside("patroni")
-    name, profile = new_run_id(), {"HOLDFAST_PROFILE": "patroni"}
+    name, profile = new_run_id(), {"HOLDFAST_PROFILE": "patroni", "HOLDFAST_CHOSEN_IMAGE": runner_image}
     roles = run(HOLDFAST, "rights", env=profile).text
     accounts.grant(roles)
     try:
