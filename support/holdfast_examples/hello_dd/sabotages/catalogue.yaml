@@ -145,7 +145,7 @@
   kind: live
   change: "ConfigMap hello-dd-settings BREAKER_FAILURES=100000 for api-gateway"
   must_fail: [HD-281]
-  named_cause: "more than 0 calls to the price service"
+  named_cause: "the price service is still called for requests that must not reach it"
   origin: "document (it does not check whether the circuit breaker opened)"
   steps:
     - patch: {kind: configmap, name: hello-dd-settings, body: {data: {BREAKER_FAILURES: "100000"}}}
