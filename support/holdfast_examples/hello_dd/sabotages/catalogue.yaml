@@ -245,7 +245,7 @@
   change: "ConfigMap hello-dd-settings DRAIN_S=0 for api-gateway: pods exit immediately on SIGTERM"
   must_fail: [WB-102, WB-104]
   named_cause: "requests were cut off while a pod terminated"
-  on_compose: {must_fail: [WB-102]}   # WB-104 is about a rollout
+  on_compose: {must_fail: [WB-102], named_cause: "the line was cut"}   # WB-104 is about a rollout
   origin: general
   profile: support/holdfast_examples/hello_dd/profiles/store-website.yaml
   steps:
