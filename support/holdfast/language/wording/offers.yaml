@@ -40,7 +40,7 @@ needs:
     [a new version, a version, the current version, the deployment, the release, two pods, the second pod,
      every pod uses]
   cluster:
-    [node, nodes, zone, Kubernetes, CPU, memory, disk, autoscaler, quota, maintenance, a new version, a version,
+    [node, zone, Kubernetes, CPU, memory, disk, autoscaler, quota, maintenance, a new version, a version,
      the current version, the deployment, the release, hanging pod, ingress]
   web.job: [job, jobs]
   web.sign_in: [signed in, signed out]
