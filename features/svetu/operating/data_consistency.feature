@@ -56,7 +56,7 @@ Feature: Data consistency
     Scenario Outline: No change is lost while the <part> is down
       When every pod of the <part> is stopped for up to 60 seconds
       And meanwhile 5 ordinary customers each publish, open, search for, change and remove a listing
-      And meanwhile 5 ordinary customers each publish a listing
+      And meanwhile 100 ordinary customers each publish a listing
       Then everybody gets the right listing
       And monolith and listings service hold the same listings within 30 seconds after the failure has ended
 

@@ -47,7 +47,9 @@ def create_certificate(folder: Path, name: str, authority: Path | None = None) -
     """Create and return a subfolder with tls.crt, tls.key and ca.crt. Without `authority`, it is self-signed."""
     cert_dir = folder / name
     cert_dir.mkdir()
-    signer = ["-CA", authority / "tls.crt", "-CAkey", authority / "tls.key"] if authority else []
+    signer: list[str | Path] = ["-addext", "keyUsage=critical,keyCertSign"]  # strict verifiers require it of a CA
+    if authority:
+        signer = ["-CA", authority / "tls.crt", "-CAkey", authority / "tls.key", "-addext", "basicConstraints=CA:FALSE"]
     key_options = ["-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-noenc", "-subj", f"/CN={name}"]
     files = [
         "-addext",
