@@ -1,6 +1,6 @@
-FROM python:3.15.1-trixie
+FROM debian:12-slim
 RUN apt-get update \
- && apt-get install -y --no-install-recommends curl python3-psycopg2 python3-redis \
+ && apt-get install -y --no-install-recommends curl python3 python3-psycopg2 python3-redis \
  && rm -rf /var/lib/apt/lists/*
 COPY app.py /app.py
 USER 10002

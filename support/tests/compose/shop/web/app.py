@@ -18,7 +18,7 @@ def check_database():
     try:
         connection = connections.pop()
         connection.cursor().execute("SELECT 1")
-    except IndexError, psycopg2.Error:  # there is none, or it is from before a restart of the database
+    except (IndexError, psycopg2.Error):  # there is none, or it is from before a restart of the database
         connection = psycopg2.connect(os.environ["DATABASE_URL"], connect_timeout=2, tcp_user_timeout=2000)
         connection.autocommit = True
     connections.append(connection)
