@@ -329,7 +329,6 @@ class BaseStore(StoreWorkload, ABC):
 
     def _initial_space_shortages(self) -> Sequence[Complaint]:
         """Return the storage shortages as they were at the first call, before holdfast wrote any test data."""
-        # Not a cached_property: in Python 3.11 all stores would queue for its one lock.
         if self._cached_space_shortages is None:
             self._cached_space_shortages = self.space_shortages()
         return self._cached_space_shortages
