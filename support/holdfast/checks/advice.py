@@ -62,7 +62,7 @@ class Assessment:
         """
         system = self._system
         findings: list[Finding] = []
-        if system.is_website and system.platform.why_not_kubernetes:  # these rules read Kubernetes objects
+        if system.is_website and not system.platform.is_kubernetes:  # these rules read Kubernetes objects
             return []
         if system.is_website:
             declared = findings_by_entry(self._namespace, system.profile)
@@ -95,7 +95,7 @@ class Assessment:
         """Return the findings of one workload or store that a failure cites, or that explain one of the promises."""
         if store := self._stores.get(name):
             findings = store.findings(Deadline(MEMBER_QUERY_TIMEOUT_S))
-        elif self._system.platform.why_not_kubernetes:
+        elif not self._system.platform.is_kubernetes:
             return []
         else:
             declared = findings_by_entry(self._namespace, self._system.profile).get(name, ())
@@ -136,7 +136,7 @@ class Assessment:
         of_workload = finding.of(self._system.profile.entry(finding.about).name)
         if store := self._stores.get(finding.about):
             return store.with_fixes([of_workload])[0]
-        if self._system.platform.why_not_kubernetes:
+        if not self._system.platform.is_kubernetes:
             return of_workload
         objects, profile = self._namespace, self._system.profile
         if profile.shared_name(finding.about):

@@ -16,12 +16,10 @@ from holdfast.base.errors import Skipped, Unknown
 from holdfast.base.explanation import CAUSE, Complaint, Detail
 from holdfast.base.waiting import Deadline
 from holdfast.checks.autoscaler.autoscaler import autoscaler_namespace
-from holdfast.facts.stored_secrets import OutputMasker, log_masker
 from holdfast.faults import intents
 from holdfast.kube import ApiError, Json
 from holdfast.kube.lookups import condition_of
 from holdfast.kube.selectors import selects
-from holdfast.kube.workloads import failed_probes
 from holdfast.observer.install import NotInstalled
 from holdfast.observer.observer import ObserverError
 from holdfast.profiles.stores import DATABASE
@@ -108,13 +106,7 @@ def known_causes(system: Installation) -> list[Complaint]:
 def logged_errors(system: Installation) -> list[str]:
     """Return the last error in each workload's recent logs, masked. Return none if Secrets cannot be read."""
     last_errors = {}
-
-    @functools.cache
-    def masker_for(namespace: str) -> OutputMasker:
-        if system.platform.why_not_kubernetes:
-            return OutputMasker(system.platform.stored_secrets(system.profile))
-        return log_masker(system.cluster, namespace, system.cluster.list("pods", namespace))
-
+    masker_for = functools.cache(functools.partial(system.platform.log_masker, system.profile))
     for name, entry in system.profile.entries.items():
         with contextlib.suppress(ApiError):
             for pod in system.parts.ready_pods(name):
@@ -158,17 +150,8 @@ def _check_workloads(system: Installation) -> ObservationsAndCauses:
     for state in states:
         for pod in state.active_pods:
             if not pod.ready and not pod.problem:
-                causes.extend(_last_readiness_failure(system, pod))
+                causes.extend(system.parts.why_not_ready(pod))
     return [str(state) for state in states], [*causes, *dict.fromkeys(unexpected_endpoints)]
-
-
-def _last_readiness_failure(system: Installation, pod: Pod) -> list[str]:
-    """Return the message of the pod's latest failed readiness probe, or an empty list."""
-    if system.platform.why_not_kubernetes:
-        return [f"{pod.name} has not passed its health check yet"]
-    events = failed_probes(system.cluster, pod.namespace or system.namespace, pod.uid, "readiness")
-    messages = [f"{pod.name}: {event['message']}" for event in events]
-    return messages[-1:]
 
 
 def _check_services(system: Installation) -> ObservationsAndCauses:

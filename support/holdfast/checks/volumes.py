@@ -110,7 +110,7 @@ def read_claims(system: Installation) -> ClaimInventory:
 
     A database is checked even if the profile names no volume for it. Raise Unknown if there is nothing to check.
     """
-    if system.platform.why_not_kubernetes:
+    if not system.platform.is_kubernetes:
         return _read_mounts(system)
     undeclared_databases = [
         entry_name

@@ -6,6 +6,7 @@ import os
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
+from typing import Protocol
 
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.paths import cache_dir, state_dir
@@ -69,13 +70,25 @@ class ClusterChoice:
         return "; ".join(parts)
 
 
-def choose_and_export(announce: Callable[[str], object]) -> ClusterChoice:
-    """Choose the cluster. Unless a parent process has done so, also announce the choice and export it to children."""
-    choice = choose_cluster()
+class Choice(Protocol):
+    """The place where a command works. Its text is the line that announces it."""
+
+    @property
+    def variables(self) -> Mapping[str, str]:
+        """The environment variables that make a child process choose the same."""
+
+
+def export_choice[Chosen: Choice](chosen: Chosen, announce: Callable[[str], object]) -> Chosen:
+    """Announce a choice and export it to child processes, unless a parent process has done so. Return it."""
     if REASON_VARIABLE not in os.environ:
-        announce(str(choice))
-        os.environ.update(choice.variables)
-    return choice
+        announce(str(chosen))
+        os.environ.update(chosen.variables)
+    return chosen
+
+
+def choose_and_export(announce: Callable[[str], object]) -> ClusterChoice:
+    """Choose the cluster, for a command that needs Kubernetes, and pass it to `export_choice`."""
+    return export_choice(choose_cluster(), announce)
 
 
 def choose_profiles(choice: ClusterChoice) -> Mapping[str, Profile]:

@@ -16,6 +16,7 @@ from holdfast.base.limits import Limits
 from holdfast.base.settings import RunSettings
 from holdfast.clusters.base import NodeFaults
 from holdfast.facts.attach import Attachment
+from holdfast.facts.stored_secrets import OutputMasker
 from holdfast.faults.stop import StopMonitor
 from holdfast.kube import Cluster
 from holdfast.kube.clock import precise_timestamp
@@ -60,6 +61,7 @@ class Platform(ABC):
     NotFound for an instance that is gone. The defaults are those of a platform that is not Kubernetes.
     """
 
+    is_kubernetes = False  # for code about Kubernetes itself that has nothing to do elsewhere
     noun = "the project"  # what messages call the place where the instances run
     setting_noun = "variable"  # what messages call one of the values that `settings` returns
 
@@ -83,6 +85,20 @@ class Platform(ABC):
         """The seconds to add to a timeout for the way to the platform and back."""
         return 0.0
 
+    @property
+    def observer_location(self) -> str:
+        """Where the observer's requests come from, as it follows the word "from"."""
+        return self.noun
+
+    @property
+    def hosts_this_process(self) -> bool:
+        """Whether holdfast itself runs on the platform, so that its requests skip the load balancer in front of it."""
+        return False
+
+    def ping(self) -> None:
+        """Raise ApiError if this machine has lost its network connection to the platform."""
+        self.now()
+
     # Kubernetes itself
 
     @property
@@ -92,7 +108,7 @@ class Platform(ABC):
 
     @property
     def why_not_kubernetes(self) -> str:
-        """The skip reason for a scenario about Kubernetes itself. Empty on Kubernetes."""
+        """The skip reason for a scenario about Kubernetes itself."""
         return "it is about Kubernetes, and the profile names no `cluster`"
 
     @property
@@ -162,6 +178,14 @@ class Platform(ABC):
     def host_of(self, namespace: str, service: str) -> str:
         """Return the DNS name by which the observer reaches a service."""
         return service
+
+    def full_name_of(self, namespace: str, service: str) -> str:
+        """Return a name for a service that cannot be taken for a public domain, or for a service elsewhere."""
+        return service
+
+    def names_of(self, namespace: str, service: str) -> list[str]:
+        """Return every DNS name that a service's certificate may have."""
+        return [service]
 
     def now(self) -> datetime:
         """Return the time on the clock of the platform's own timestamps."""
@@ -243,6 +267,10 @@ class Platform(ABC):
     def stored_secrets(self, profile: Profile) -> Iterable[str]:
         """Read the credentials that the platform holds now, to mask them in the output of a team's command."""
         return self.secrets_by_place(profile).values()
+
+    def log_masker(self, profile: Profile, namespace: str) -> OutputMasker:
+        """Return a masker for the logs of a namespace. If this raises ApiError, those logs must not be shown."""
+        return OutputMasker(self.stored_secrets(profile))
 
     def secrets_by_place(self, profile: Profile) -> Mapping[tuple[str, str], str]:
         """Read the credentials that a team's command may rotate, by namespace and by their place in a profile."""

@@ -168,6 +168,20 @@ class InstanceReader(ABC):
             return spec
         raise NotFound(404, "NotFound", f"{pod.name} is gone")
 
+    def terminating(self, word: str, grace_ends_after: datetime) -> list[str]:
+        """Return the names of the instances that are shutting down, unless their grace period ended by that time."""
+        del word, grace_ends_after
+        return []
+
+    def liveness_failures(self, pod: Pod, since: str) -> list[str]:
+        """Return the messages about an instance's failed liveness probes since a timestamp, oldest first."""
+        del pod, since
+        return []
+
+    def why_not_ready(self, pod: Pod) -> list[str]:
+        """Return what is known about a running instance that is not ready."""
+        return [f"{pod.name} has not passed its health check yet"]
+
     def pod_objects(self, word: str) -> list[Json]:
         """Return a workload's Pod API objects. Raise Skipped on any platform but Kubernetes."""
         raise Skipped(f"it is about Kubernetes: it reads the Pod objects of {word}")

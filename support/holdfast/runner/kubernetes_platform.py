@@ -4,12 +4,14 @@ from __future__ import annotations
 
 import base64
 import contextlib
+import os
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence, Set
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
 from datetime import datetime
 from functools import partial
 from itertools import chain
+from urllib.parse import urlsplit
 
 from holdfast.base.errors import ExitCode, Refusal, Unknown
 from holdfast.base.explanation import Explanation
@@ -22,7 +24,7 @@ from holdfast.clusters.choice import ClusterChoice
 from holdfast.clusters.existing import EXISTING
 from holdfast.facts.attach import Attachment
 from holdfast.facts.folders import is_watch_run
-from holdfast.facts.stored_secrets import mask_stored_credentials, read_secrets
+from holdfast.facts.stored_secrets import OutputMasker, log_masker, mask_stored_credentials, read_secrets
 from holdfast.faults.stop import StopMonitor
 from holdfast.kube import ApiError, Cluster, Forbidden, NotFound
 from holdfast.kube.execution import ExecResult
@@ -30,6 +32,7 @@ from holdfast.kube.locality import Resolve, is_in_cluster
 from holdfast.kube.lookups import stored_certificates
 from holdfast.kube.workloads import list_owned_pods
 from holdfast.observer import presence
+from holdfast.observer.install import NAMESPACE
 from holdfast.observer.leftovers import ConfigMapBook
 from holdfast.observer.observer import Observer
 from holdfast.platforms.base import ConfigSnapshot, Platform
@@ -54,6 +57,7 @@ _CONCURRENT_REQUESTS = 8  # to the API server
 class KubernetesPlatform(Platform):
     """One cluster. `chosen` is given for a run: it has the profiles, and says how the cluster was chosen."""
 
+    is_kubernetes = True
     noun = "the cluster"
     setting_noun = "ConfigMap key"
 
@@ -79,12 +83,21 @@ class KubernetesPlatform(Platform):
         return self._cluster.travel_s
 
     @property
-    def cluster(self) -> Cluster:
-        return self._cluster
+    def observer_location(self) -> str:
+        return f"the namespace {NAMESPACE}"
 
     @property
-    def why_not_kubernetes(self) -> str:
-        return ""
+    def hosts_this_process(self) -> bool:
+        local_api_host = os.environ.get("KUBERNETES_SERVICE_HOST")
+        server = urlsplit(self._cluster.server).hostname
+        return bool(local_api_host) and server in (local_api_host, "kubernetes.default.svc")
+
+    def ping(self) -> None:
+        self._cluster.version()
+
+    @property
+    def cluster(self) -> Cluster:
+        return self._cluster
 
     @property
     def node_faults(self) -> NodeFaults | None:
@@ -148,6 +161,13 @@ class KubernetesPlatform(Platform):
 
     def host_of(self, namespace: str, service: str) -> str:
         return f"{service}.{namespace}"
+
+    def full_name_of(self, namespace: str, service: str) -> str:
+        return f"{service}.{namespace}.svc"
+
+    def names_of(self, namespace: str, service: str) -> list[str]:
+        full_name = self.full_name_of(namespace, service)
+        return [service, self.host_of(namespace, service), full_name, f"{full_name}.cluster.local"]
 
     def now(self) -> datetime:
         return self._cluster.now()
@@ -241,6 +261,10 @@ class KubernetesPlatform(Platform):
             yield
         finally:
             presence.end()
+
+    def log_masker(self, profile: Profile, namespace: str) -> OutputMasker:
+        del profile
+        return log_masker(self._cluster, namespace, self._cluster.list("pods", namespace))
 
     def secrets_by_place(self, profile: Profile) -> Mapping[tuple[str, str], str]:
         return read_secrets(self._cluster, profile.namespaces)

@@ -377,7 +377,7 @@ def _diagnose_platform(world: World) -> None:
         meanwhile = [*ticks_at_start.shortage_since(), *meanwhile]
     add_diagnosed_causes(causes, meanwhile)
     searched = "workloads, Services, autoscalers, failover or NetworkPolicies"
-    if world.suite.platform.why_not_kubernetes:
+    if not world.suite.platform.is_kubernetes:
         searched = "what holdfast can see of the system"
     lines = "\n".join(map(str, [*causes, *meanwhile]))
     attach_text("Diagnosis of the platform", lines or f"No cause was found in {searched}.")

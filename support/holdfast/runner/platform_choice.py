@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import os
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import AbstractContextManager, contextmanager
 from pkgutil import resolve_name
@@ -143,8 +142,4 @@ def choose_platform() -> PlatformChoice:
 
 def choose_and_export(announce: Callable[[str], object]) -> PlatformChoice:
     """Choose the platform. Unless a parent process has done so, also announce the choice and export it to children."""
-    chosen = choose_platform()
-    if REASON_VARIABLE not in os.environ:
-        announce(str(chosen))
-        os.environ.update(chosen.variables)
-    return chosen
+    return choice.export_choice(choose_platform(), announce)

@@ -162,7 +162,7 @@ def record_changes(world: World) -> Recorder:
     """Read the present state, and record changes until `finish` or the end of the scenario."""
     platform, profile = world.suite.platform, world.suite.profile
     recorder: Recorder
-    if platform.why_not_kubernetes:
+    if not platform.is_kubernetes:
         recorder = InstanceRecorder(platform.instances(profile), has_instances=bool(profile.entries))
     else:
         recorder = recorder_of_cluster(platform.cluster, profile)

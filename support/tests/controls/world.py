@@ -93,7 +93,7 @@ class ControlWorld:
         self.installation.reason = JewelryShop.reasons.__getitem__
         self.installation.application, self.installation.try_write.return_value = "application", ""
         self.installation.website_workloads = ["application"]
-        self.installation.platform.why_not_kubernetes = ""
+        self.installation.platform.is_kubernetes = True
         self._make_store(self.installation.database, PostgresStore, SHOP.postgres["database"])
         self._make_store(self.installation.cache, RedisStore, SHOP.redis["cache"])
         self.installation.cache.healthy_matcher.return_value = agrees_on_one_master(replica_count=2, sentinel_count=3)

@@ -63,7 +63,7 @@ class CallProxy:
 
 def _ready_instances(system: Installation, service: str) -> list[ContainerRef]:
     """Return the main container of each ready instance behind a service that is no entry of the profile."""
-    if system.platform.why_not_kubernetes:
+    if not system.platform.is_kubernetes:
         workloads = {service: WorkloadSection.model_construct(service=service)}
         pods = system.platform.instances(system.profile.model_copy(update={"workloads": workloads})).ready_pods(service)
         return [ContainerRef(system.namespace, pod.name, "") for pod in pods]

@@ -60,7 +60,7 @@ def _inspect_for_causes(world: World, errors: Collection[str], failed_at: Sequen
     causes: list[Complaint] = []
     if workloads := _suspected_workloads(world):
         causes = _pod_level_causes(system, workloads, failed_at if _was_graceful_shutdown(world) else ())
-    if system.platform.why_not_kubernetes:
+    if not system.platform.is_kubernetes:
         return causes
     services = _services_with_unready_endpoints(system)
     return [*(f"the Service {name} also routes to unready pods (it sets {_UNREADY})" for name in services), *causes]
@@ -90,7 +90,7 @@ def _pod_level_causes(system: Installation, workloads: Sequence[str], failed_at:
     if singles := [name for name in workloads if system.parts.state(name).desired == 1]:
         return [rules.SINGLE_REPLICA.found(f"there is only one replica of {the(name)}").of(name) for name in singles]
     causes: list[Complaint] = []
-    if system.platform.why_not_kubernetes:
+    if not system.platform.is_kubernetes:
         return causes
     for name in workloads:
         if _lacks_readiness_probe(system, name):

@@ -18,7 +18,7 @@ _ROUTE_KINDS = ("ingresses", "httproutes", "ingressroutes", "routes")
 
 def ingresses_of(system: Installation, site: Web) -> list[Json]:
     """Return the Ingresses with a rule that matches the site's host. A site with a Service URL has none."""
-    if site.service or system.platform.why_not_kubernetes:
+    if site.service or not system.platform.is_kubernetes:
         return []
     matching = []
     for ingress in system.cluster.list("ingresses", system.namespace):
@@ -49,7 +49,7 @@ def explain_unknown_host(system: Installation, pages: Iterable[HttpResponse]) ->
 
 def paths_of_other_backends(system: Installation, site: Web) -> dict[str, str]:
     """Map each of the site's workloads that its main page does not reach to a path that is routed to that workload."""
-    if site.service or len(site.workloads) < 2 or system.platform.why_not_kubernetes:
+    if site.service or len(site.workloads) < 2 or not system.platform.is_kubernetes:
         return {}
     routes = routes_in({kind: try_list(system.cluster, kind, system.namespace) or [] for kind in _ROUTE_KINDS})
     page_services = {route.service for route in routes_for_request(routes, site.hostname, site.page)}

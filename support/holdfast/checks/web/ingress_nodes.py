@@ -69,7 +69,7 @@ def request_at_every_address(system: Installation) -> PageResponses:
 
 def _pod_counts(system: Installation) -> list[int]:
     """Return how many pods each layer of the website has."""
-    if system.platform.why_not_kubernetes:
+    if not system.platform.is_kubernetes:
         return [len(system.parts.pods(name)) for name in system.profile.site.workloads]
     services = _website_services(system)
     return [len({endpoint.ip for endpoint in system.service_reader.endpoints_of(name)}) for name in services]
@@ -113,7 +113,7 @@ def _website_services(system: Installation) -> list[str]:
 
 def _diagnose_failed_pages(system: Installation, pages: Collection[HttpResponse]) -> list[str]:
     """Return what is wrong with the website's Ingresses and Services, or else with its NetworkPolicies."""
-    if system.platform.why_not_kubernetes:
+    if not system.platform.is_kubernetes:
         return []
     problems = [
         *explain_unknown_host(system, pages),

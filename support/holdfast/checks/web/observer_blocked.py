@@ -36,7 +36,7 @@ def require_observer_not_blocked(system: SiteInstallation, pages: Collection[Htt
     A Service without endpoints or an Ingress without a controller fails real clients too, and is left to the caller.
     """
     site = system.profile.site
-    if system.platform.why_not_kubernetes:  # these obstacles are those of a cluster
+    if not system.platform.is_kubernetes:  # these obstacles are those of a cluster
         return
     if not pages or any(map(_reached_website, pages)) or _has_no_endpoints(system):
         return

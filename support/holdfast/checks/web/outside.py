@@ -64,7 +64,7 @@ def start_with_outside_traffic(system: Installation, begin: Callable[[float], Tr
         _attach_caveat(system)
         return traffic
     agent = HostAgent()
-    network = HostNetwork(system.platform.now if system.platform.why_not_kubernetes else system.cluster.version)
+    network = HostNetwork(system.platform.ping)
     system.clean_up("end the observer on this machine", agent.close)
     system.clean_up("stop watching the network of this machine", network.close)
     shares_rate_limit = 2 * rate > system.profile.most_per_second
@@ -156,14 +156,7 @@ def _should_request_from_outside(system: Installation) -> bool:
 
     Requests from a pod of the same cluster, as with --in-cluster, would bypass the same load balancers.
     """
-    if not system.profile.site.from_outside:
-        return False
-    if system.platform.why_not_kubernetes:
-        return True
-    local_api_host = os.environ.get("KUBERNETES_SERVICE_HOST")
-    return not (
-        local_api_host and urlsplit(system.cluster.server).hostname in (local_api_host, "kubernetes.default.svc")
-    )
+    return bool(system.profile.site.from_outside) and not system.platform.hosts_this_process
 
 
 def _page_probe(system: Installation, agent: HostAgent, rate: float) -> HttpProbe:

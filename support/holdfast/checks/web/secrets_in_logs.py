@@ -24,7 +24,7 @@ def all_secrets(system: Installation, used: Mapping[str, str]) -> Mapping[str, s
     All of them are registered for redaction.
     """
     kinds = dict(used)
-    if system.platform.why_not_kubernetes:
+    if not system.platform.is_kubernetes:
         kinds |= dict.fromkeys(system.platform.stored_secrets(system.profile), "password")
     else:
         for body in system.cluster.list("secrets", system.namespace):

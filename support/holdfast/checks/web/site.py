@@ -20,7 +20,7 @@ class SiteInstallation(Installation):
         There are none for a Service URL. If no node runs an ingress controller, the host name itself is used.
         """
         site = self.profile.site
-        if self.platform.why_not_kubernetes:
+        if not self.platform.is_kubernetes:
             return super().ingress_by_node
         if site.service:
             return {}

@@ -20,7 +20,7 @@ def skipped_balancer(system: Installation) -> str:
     The text follows the word "requests", as in "skip the load balancer 192.0.2.1 of the Service site".
     """
     site = system.profile.site
-    if system.platform.why_not_kubernetes:
+    if not system.platform.is_kubernetes:
         return ""
     if site.service:
         site_services = [

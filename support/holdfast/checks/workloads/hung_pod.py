@@ -68,7 +68,7 @@ def ready_endpoint_ips(system: Installation, workload: str = "") -> set[str]:
     Raise Unknown if there is no such Service. Without Kubernetes, they are the instances that pass their health check.
     """
     name = workload or system.application
-    if system.platform.why_not_kubernetes:
+    if not system.platform.is_kubernetes:
         return {pod.ip for pod in system.parts.ready_pods(name)}
     services = list(system.profile.entry(name).services) or system.service_reader.services_of(name)
     if not services:

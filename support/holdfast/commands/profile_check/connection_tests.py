@@ -30,7 +30,7 @@ from holdfast.kube import ApiError, Cluster
 from holdfast.observer import agents
 from holdfast.observer.clients.sql import SqlError
 from holdfast.observer.in_cluster import ClusterObserver
-from holdfast.observer.install import NAMESPACE, NotInstalled
+from holdfast.observer.install import NotInstalled
 from holdfast.observer.observer import Observer, ObserverError, RespError
 from holdfast.platforms.base import Platform
 from holdfast.profiles import Profile, sentences
@@ -111,10 +111,6 @@ def with_connection_results(
     return _with_stop_conditions(_with_stores_and_websites(checked, platform, observer), platform, observer)
 
 
-def _origin(platform: Platform) -> str:
-    return platform.noun if platform.why_not_kubernetes else f"the namespace {NAMESPACE}"
-
-
 def _with_stop_conditions(
     checked: ProfileCheckResult, platform: Platform, observer: Observer | str
 ) -> ProfileCheckResult:
@@ -134,7 +130,7 @@ def _with_stop_conditions(
         else:
             lines.append(f"  {reading}")
     if lines:
-        lines.insert(0, f"Stop conditions that are not triggered, as read from {_origin(platform)}:")
+        lines.insert(0, f"Stop conditions that are not triggered, as read from {platform.observer_location}:")
     return replace(
         checked, differences=[*checked.differences, *problems], connection_lines=[*checked.connection_lines, *lines]
     )
@@ -181,7 +177,7 @@ def _with_stores_and_websites(
         lines.append(f"  {len(results) - len(finished)} more were not tested, because the check ran out of time")
     lines += [f"  {name}: not tested until you correct its `writes_to`" for name in checked.unreachable]
     if lines:
-        lines.insert(0, f"Connection tests, from {_origin(platform)}:")
+        lines.insert(0, f"Connection tests, from {platform.observer_location}:")
     passed = {name for name, (texts, _) in finished.items() if not texts}
     warnings = [] if passed == set(entry_names) else checked.warnings
     differences = [*checked.differences, *problems]

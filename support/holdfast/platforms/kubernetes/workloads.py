@@ -13,6 +13,8 @@ from holdfast.kube.workloads import (
     crash_looping,
     desired_pod_count,
     durable_volumes,
+    failed_probes,
+    last_timestamp,
     list_owned_pods,
     objects_of,
     replica_sets,
@@ -47,6 +49,22 @@ class WorkloadReader(InstanceReader):
     def spec(self, word: str, pod: Pod) -> InstanceSpec:
         body = self._cluster.get("pods", pod.name, self._profile.namespace_of(word))
         return read_spec(body, self._profile.entry(word).container)
+
+    def terminating(self, word: str, grace_ends_after: datetime) -> list[str]:
+        names = []
+        for pod in self.pod_objects(word):
+            grace_ends = pod["metadata"].get("deletionTimestamp")
+            if grace_ends and datetime.fromisoformat(grace_ends) > grace_ends_after:
+                names.append(pod["metadata"]["name"])
+        return names
+
+    def liveness_failures(self, pod: Pod, since: str) -> list[str]:
+        events = failed_probes(self._cluster, pod.namespace or self.namespace, pod.uid, "liveness")
+        return [str(event["message"]) for event in events if last_timestamp(event) >= since]
+
+    def why_not_ready(self, pod: Pod) -> list[str]:
+        events = failed_probes(self._cluster, pod.namespace or self.namespace, pod.uid, "readiness")
+        return [f"{pod.name}: {event['message']}" for event in events[-1:]]
 
     def objects(self, word: str) -> list[Json]:
         """Return the Deployments, StatefulSets or similar objects of the workload that the profile calls `word`.

@@ -10,7 +10,6 @@ from holdfast.base.english import the
 from holdfast.base.explanation import Complaint
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Deadline
-from holdfast.kube.workloads import failed_probes, last_timestamp
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import Pod, all_pods
 
@@ -84,10 +83,7 @@ class Restarts:
 
     def _describe_liveness_failure(self, system: Installation, pod: Pod) -> str:
         """Describe the failed liveness probe that restarted the pod after the fault. Empty if there was none."""
-        if system.platform.why_not_kubernetes:
-            return ""
-        events = failed_probes(system.cluster, pod.namespace or system.namespace, pod.uid, "liveness")
-        messages = [str(event["message"]) for event in events if last_timestamp(event) >= self.since]
+        messages = system.parts.liveness_failures(pod, self.since)
         hit_workloads = dict.fromkeys(workload for workload, name, _ in self.before.values() if name in self.hit_pods)
         if not hit_workloads or not any(_RESTART_NOTICE in message for message in messages):
             return ""

@@ -8,7 +8,7 @@ from holdfast.scenario.platform.workloads import InstallationView, all_pods
 
 def reject_if_all_cordoned(system: InstallationView) -> None:
     """Raise Refusal if every pod of the system is on a cordoned node, because the guards would reject any fault."""
-    if system.platform.why_not_kubernetes:
+    if not system.platform.is_kubernetes:
         return
     nodes = system.cluster.list("nodes")
     cordoned = {node["metadata"]["name"] for node in nodes if node.get("spec", {}).get("unschedulable")}

@@ -111,7 +111,7 @@ def _owner_kind(store: StoreWorkload) -> str:
 
     Return an empty string if there is none, or if the profile names that operator as the store's failover manager.
     """
-    if store.entry.operated or store.system.platform.why_not_kubernetes:
+    if store.entry.operated or not store.system.platform.is_kubernetes:
         return ""
     if store.entry.owner:
         return store.entry.kind

@@ -62,7 +62,7 @@ def await_starting_pods(world: World) -> None:
                 metadata = pod["metadata"]
                 if is_ready(pod) or "deletionTimestamp" in metadata:
                     continue
-                age = system.cluster.now() - datetime.fromisoformat(metadata["creationTimestamp"])
+                age = system.platform.now() - datetime.fromisoformat(metadata["creationTimestamp"])
                 if age.total_seconds() < FULL_RECOVERY_S:
                     names.append(metadata["name"])
         return names
@@ -79,17 +79,12 @@ def await_terminating_pods(world: World) -> None:
     A pod that outlives its grace period is not waited for. The later checks then reject the fault.
     """
     system = world.installation
-    if system.platform.why_not_kubernetes:
-        return
 
     def terminating_pods(_: Deadline) -> list[str]:
         overdue_before = system.cluster.now() - timedelta(seconds=_KILL_DELAY_S)
         names = []
         for workload in system.profile.entries:
-            for pod in system.parts.pod_objects(workload):
-                grace_ends = pod["metadata"].get("deletionTimestamp")
-                if grace_ends and datetime.fromisoformat(grace_ends) > overdue_before:
-                    names.append(pod["metadata"]["name"])
+            names.extend(system.parts.terminating(workload, overdue_before))
         return list(dict.fromkeys(names))  # two workloads can share a pod
 
     none_terminating: ComplaintMatcher[list[str]] = without_complaints("no terminating pod", list)

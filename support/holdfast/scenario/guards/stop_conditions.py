@@ -213,9 +213,9 @@ class StopConditions:
         """Add the profile's namespace to a bare Service name, because the observer runs in another namespace."""
         parts = urlsplit(url)
         host = parts.hostname or ""
-        if re.fullmatch(r"[^.:]+", host) and not self._platform.why_not_kubernetes:
+        if re.fullmatch(r"[^.:]+", host):
             port_suffix = parts.netloc[len(host) :]
-            parts = parts._replace(netloc=f"{host}.{self._namespace}.svc{port_suffix}")
+            parts = parts._replace(netloc=self._platform.full_name_of(self._namespace, host) + port_suffix)
         return parts.geturl()
 
     def _credential(self, reference: str) -> str:

@@ -122,8 +122,8 @@ def full_volume(seconds: float) -> FaultFactory:
 
     def make(workload: Workload, pods: Sequence[Pod]) -> Fault:
         system = workload.system
-        if reason := system.platform.why_not_kubernetes:  # a volume of Docker has no size of its own
-            raise Skipped(reason)
+        if not system.platform.is_kubernetes:  # a volume of Docker has no size of its own
+            raise Skipped(system.platform.why_not_kubernetes)
         target = workload.place(pods[0])
         folder = _volume_path(workload, pods[0])
         if why_no_agent(system.profile):
@@ -159,7 +159,9 @@ def network_of(system: InstallationView) -> NetworkFaults:
 
 def job_settings(system: InstallationView) -> JobSettings:
     """Return the settings for the node agent's Jobs. Raise Skipped if the agent may not run."""
-    if reason := system.platform.why_not_kubernetes or why_no_agent(system.profile):
+    if not system.platform.is_kubernetes:
+        raise Skipped(system.platform.why_not_kubernetes)
+    if reason := why_no_agent(system.profile):
         raise Skipped(reason)
     return JobSettings(system.run, system.profile.observer)
 

@@ -257,7 +257,7 @@ def _why_pods_not_covered(hit: Hit, blast_radius: BlastRadius, system: Installat
         if (namespace, name) in declared_pods:
             continue
         # A pod that was terminating when the step chose it may be gone by now, which is harmless.
-        can_be_gone = namespace in system.profile.namespaces and not system.platform.why_not_kubernetes
+        can_be_gone = namespace in system.profile.namespaces and system.platform.is_kubernetes
         if not can_be_gone or find(system.cluster, "pods", name, namespace):
             return f"{name} is not a pod of {' or '.join(hit.entries)}"
     return ""

@@ -63,8 +63,8 @@ class WebsiteTrust:
         if site.verifies(hostname) is False:
             return False
         target = urlsplit(base).hostname or ""
-        if hostname == site.service and not system.platform.why_not_kubernetes:
-            target = f"{site.service}.{system.namespace}.svc"
+        if hostname == site.service:
+            target = system.platform.full_name_of(system.namespace, site.service)
         if target not in self._is_in_cluster:
             self._is_in_cluster[target] = system.platform.is_internal(
                 target, [system.namespace, site.entrance], system.observer.ask_dns
@@ -92,8 +92,5 @@ def private_ca(system: InstallationView) -> list[str]:
 def website_host_names(system: InstallationView) -> list[str]:
     """Return the website's host names. A Service has several, and its certificate needs only one of them."""
     site = system.profile.site
-    names = [site.hostname]
-    if site.service and not system.platform.why_not_kubernetes:
-        service = f"{site.service}.{system.namespace}"
-        names += [service, f"{service}.svc", f"{service}.svc.cluster.local"]
-    return names
+    service_names = system.platform.names_of(system.namespace, site.service) if site.service else []
+    return list(dict.fromkeys([site.hostname, *service_names]))

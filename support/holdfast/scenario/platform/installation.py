@@ -123,7 +123,7 @@ class Installation:
     @cached_property
     def service_reader(self) -> ServiceReader | NamedServices:
         """The reader of the profile's Services."""
-        if self.platform.why_not_kubernetes:
+        if not self.platform.is_kubernetes:
             return NamedServices(self.profile, self.parts)
         return ServiceReader(self.cluster, self.profile, self.parts)
 
@@ -242,7 +242,7 @@ class Installation:
         site = self.profile.site
         if site.address:
             return {site.address: site.connect_address}
-        if self.platform.why_not_kubernetes:  # no ingress controller stands in for the URL's own host
+        if not self.platform.is_kubernetes:  # no ingress controller stands in for the URL's own host
             return {site.host: site.host}
         return ingresses_by_node(self.cluster, site.entrance)
 
@@ -256,7 +256,7 @@ class Installation:
         """An in-cluster client for the website. It uses the Ingress, unless the site's host is its Service."""
         site = self.profile.site
         hostname = site.host.partition(":")[0]
-        if not self.platform.why_not_kubernetes and hostname in self.profile.entry(self.application).services:
+        if self.platform.is_kubernetes and hostname in self.profile.entry(self.application).services:
             return self.service(self.application)
         base = f"{site.scheme}://{self.ingress_addresses[0]}"
         return HttpClient(self.observer, base, site.host, self.run, self.trust.tls_for_request)

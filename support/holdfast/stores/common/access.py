@@ -194,7 +194,7 @@ class Access:
 
     def _policy_remedy(self, pod: Pod) -> str:
         """Return advice on allowing holdfast's traffic to the pod through its NetworkPolicy or firewall."""
-        if self.workload.system.platform.why_not_kubernetes:
+        if not self.workload.system.platform.is_kubernetes:
             return "Check that it listens on all addresses, and that no firewall blocks other containers."
         ports = [self.port, *self.ports]
         isolating = self._isolating_policies(pod)
@@ -210,7 +210,7 @@ class Access:
 
 def list_network_policies(system: InstallationView) -> list[Json]:
     """Return the NetworkPolicies of the installation's namespace, or none if holdfast may not list them."""
-    if system.platform.why_not_kubernetes:
+    if not system.platform.is_kubernetes:
         return []
     try:
         return system.cluster.list("networkpolicies", system.namespace)

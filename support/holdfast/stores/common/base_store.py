@@ -246,7 +246,7 @@ class BaseStore(StoreWorkload, ABC):
     @cached_property
     def namespace_objects(self) -> namespace.Namespace:
         """The Kubernetes objects in the store's namespace, read on first use. Another platform has none."""
-        if self.system.platform.why_not_kubernetes:
+        if not self.system.platform.is_kubernetes:
             return namespace.Namespace(self.system.namespace, {})
         kinds = [kind for kind in KINDS if self.system.profile.section(kind)]
         return namespace.read_stores(self.system.cluster, self.system.namespace, kinds)

@@ -62,7 +62,7 @@ def require_hosts_in_cluster(workload: Workload, tls: ClientTls | None, hosts: I
     pod_ips = {pod.ip for pod in workload.pods()}
 
     def is_inside(host: str) -> bool:
-        if system.platform.why_not_kubernetes:
+        if not system.platform.is_kubernetes:
             return host in pod_ips or any(host in pod.other_hosts for pod in workload.pods())
         return host in pod_ips or system.platform.is_internal(host, [system.namespace], system.observer.ask_dns)
 
@@ -95,7 +95,7 @@ def _sends_credentials_outside(workload: Workload) -> bool:
 def _environment_of(workload: Workload) -> dict[str, str]:
     """Return the variables of the server's container in the workload's first pod."""
     system = workload.system
-    if system.platform.why_not_kubernetes:
+    if not system.platform.is_kubernetes:
         return dict(system.platform.settings(system.namespace, workload.entry.name))
     pods = system.parts.pod_objects(workload.name)
     if pods:

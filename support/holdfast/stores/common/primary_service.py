@@ -35,7 +35,7 @@ class PrimaryService:
     def read_backends(self) -> ServiceBackends:
         """Read the Service's endpoints, and decide whether they are members or proxies."""
         system = self.store.system
-        if system.platform.why_not_kubernetes:  # a service's name resolves to all its running containers
+        if not system.platform.is_kubernetes:  # a service's name resolves to all its running containers
             ips = [pod.ip for pod in self.store.pods() if pod.ip and self.service in pod.other_hosts]
             return ServiceBackends({"metadata": {}}, ips, proxied=self.service not in self.store.entry.names)
         endpoints = read_endpoints(system.cluster, system.namespace, self.service)

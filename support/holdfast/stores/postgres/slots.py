@@ -107,7 +107,7 @@ def _read_retention(sql: SqlClient, host: str, is_dropped_by_manager: Callable[[
 def _wal_volume_mb(database: Postgres, primary: Pod) -> int:
     """Return the size in MB of the PersistentVolumeClaim that holds the primary's WAL, or 0 if there is none."""
     system = database.system
-    if system.platform.why_not_kubernetes:  # a Docker volume has no size of its own
+    if not system.platform.is_kubernetes:  # a Docker volume has no size of its own
         return 0
     body = system.cluster.get("pods", primary.name, system.namespace)
     mount_path = mount_point(database, primary, database.data_folders(primary)[-1])

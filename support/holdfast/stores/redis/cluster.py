@@ -323,7 +323,7 @@ class Redis(RespWorkload, Store, EstimatesTakeover, RemovesTestData):
         If their processes cannot be frozen, fall back to CLIENT PAUSE. In Cluster mode, raise Skipped instead, because
         CLIENT PAUSE leaves the cluster bus running.
         """
-        if not (self.system.profile.allow.node_agent or self.system.platform.why_not_kubernetes):
+        if self.system.platform.is_kubernetes and not self.system.profile.allow.node_agent:
             for pod in pods:
                 if reason := why_cannot_freeze(self.system.cluster, self.place(pod), self.processes):
                     if self.entry.cluster:

@@ -76,7 +76,7 @@ class Sentinels(RespWorkload):
         system = self.system
         cache = system.cache
         entry = cast(RedisSection, cache.entry)
-        if system.platform.why_not_kubernetes or _can_be_scaled(system.cluster, system.namespace, entry):
+        if not system.platform.is_kubernetes or _can_be_scaled(system.cluster, system.namespace, entry):
             return super().scale_down_by_one_fault(seconds)
         master = cache.leading_pod()
         pod = next((candidate for candidate in reversed(self.ready_pods()) if candidate.uid != master.uid), None)

@@ -61,7 +61,7 @@ def read_logs(system: Installation, log_format: LogFormat) -> list[ContainerLog]
 
     Raises Unknown if a log of the system under test cannot be read. Other pods' unreadable logs are skipped.
     """
-    if system.platform.why_not_kubernetes:
+    if not system.platform.is_kubernetes:
         return _read_workload_logs(system, log_format)
     workload_by_pod: dict[str, str] = {}
     for workload in system.profile.entries:

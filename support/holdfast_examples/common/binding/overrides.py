@@ -49,7 +49,7 @@ def override_environment(
     not wait for the old pods to terminate, which suits callers that address the new pods directly.
     """
     system = world.installation
-    on_compose = bool(system.platform.why_not_kubernetes)
+    on_compose = not system.platform.is_kubernetes
     (_recreate_containers if on_compose else _roll_out_pods)(world, workload, settings, description)
 
     def poll_problems(_: Deadline) -> Sequence[str]:

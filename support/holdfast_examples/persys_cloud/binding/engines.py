@@ -166,7 +166,7 @@ class Engines:
 
         If that fails, retry with a new exec, so that a broken session is not mistaken for a broken engine.
         """
-        if self._system.platform.why_not_kubernetes:  # only a cluster has such sessions
+        if not self._system.platform.is_kubernetes:  # only a cluster has such sessions
             return self._call_api(pod.name, "GET", target)
         if pod.uid not in _READERS:
             command = ["timeout", _READER_LIFETIME_S, "sh", "-c", _READER_SCRIPT, "sh", self._settings.engine_socket]

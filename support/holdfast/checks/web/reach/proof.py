@@ -48,12 +48,12 @@ def pods_with_traffic(world: World, workload: Workload) -> list[Pod]:
     candidates = routing.candidates
     if routing.is_uneven and len(pods) > 1:
         activity, requests = _measure_tcp_activity(world, system, name, pods)
-        observers = [] if system.platform.why_not_kubernetes else observers_on(system, [world.traffic.run.node])
+        observers = observers_on(system, [world.traffic.run.node]) if system.platform.is_kubernetes else []
         if receivers := proven_receivers(activity, requests, observers):
             attach_text("Pods that receive the test traffic", "\n".join(receivers.values()))
             return [pod for pod in pods if pod.name in receivers]
         candidates = _inferred_receivers(name, routing, activity, requests)
-    evidence = "its readiness" if system.platform.why_not_kubernetes else "its readiness and EndpointSlices"
+    evidence = "its readiness and EndpointSlices" if system.platform.is_kubernetes else "its readiness"
     attach_inference(f'The chosen pod of "{name}" received test requests', evidence)
     return candidates
 
@@ -118,7 +118,7 @@ def _measure_tcp_activity(
 
 def _read_tcp_states(system: Installation, name: str) -> dict[str, TcpState]:
     """Return the TCP counters of each pod of the named workload. Pods that cannot be read are left out."""
-    if system.platform.why_not_kubernetes:
+    if not system.platform.is_kubernetes:
         outputs = {}
         for instance in system.parts.ready_pods(name):
             with contextlib.suppress(ApiError):

@@ -48,7 +48,7 @@ def infer_routing(system: Installation, workload: str, observer_node: str, *, se
     system = system.at(workload)
     site, pods = system.profile.site, system.parts.ready_pods(workload)
     names = system.service_reader.services_of(workload)
-    if system.platform.why_not_kubernetes:  # the observer spreads its connections; what a proxy does is not known
+    if not system.platform.is_kubernetes:  # the observer spreads its connections; what a proxy does is not known
         is_direct = (site.address.partition(":")[0] or site.hostname) in names
         return Routing(pods) if is_direct else Routing(pods, unclear="a proxy chooses among them", is_uneven=True)
     all_routes = _routes_to(system, names)

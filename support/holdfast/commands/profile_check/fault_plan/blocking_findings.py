@@ -101,7 +101,7 @@ def _checked_store_stops(world: World, hit: Hit, entry: StoreSection) -> set[Sto
 
 def _restarts_container(world: World, hit: Hit, name: str, container_name: str | None = None) -> bool:
     """Return whether the planned fault may restart the workload's container of this name, or any without a name."""
-    if world.installation.platform.why_not_kubernetes:  # no liveness probe restarts a silent container there
+    if not world.installation.platform.is_kubernetes:  # no liveness probe restarts a silent container there
         return hit.means.effects.harms_pod and not hit.means.effects.silences_server
     pods = world.installation.parts.pod_objects(name)
     return any(may_restart(hit.means.effects, pod, hit.seconds, container_name) for pod in pods)

@@ -143,7 +143,7 @@ class OutsideStore(Store, ReadsPlaces, RemovesTestData):
     def _unreachable_error(self, error: NoAnswer) -> AccessDenied:
         """Build the error for an address that has never responded, with advice on DNS or the firewall."""
         addresses = self.addresses()
-        if self.system.platform.why_not_kubernetes:
+        if not self.system.platform.is_kubernetes:
             observation = f"{self.address} does not respond: {error}"
             remedy = "Check `external.host` and `external.port`. If it has no TLS, set `tls: false` to do without it."
         elif addresses:
