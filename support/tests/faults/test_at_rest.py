@@ -49,9 +49,8 @@ class Store:
 
 def world_of(cluster: FakeCluster, *stores: Store) -> World:
     profile = fake(cluster=fake(namespace="shop"), entries=PARTS, entry=PARTS.get, namespace_of=lambda _: "shop")
-    parts = fake(
-        pod_objects=lambda _: cluster.list("pods", "shop"), pods=WorkloadReader(cluster.as_cluster(), profile).pods
-    )
+    parts = WorkloadReader(cluster.as_cluster(), profile)
+    parts.pod_objects = lambda _: cluster.list("pods", "shop")
     parts.states = list
     system = fake(cluster=cluster, platform=on_cluster(cluster), namespace="shop", parts=parts, profile=profile)
     runner = FaultRunner(cluster.as_cluster(), Guards(cluster.as_cluster(), "run", parts=PARTS), "run")

@@ -11,6 +11,7 @@ import pytest
 from holdfast.base.explanation import CAUSE, labelled
 from holdfast.base.waiting import Deadline
 from holdfast.faults.base import Injection
+from holdfast.platforms.kubernetes.workloads import WorkloadReader
 from holdfast.runner import lifecycle
 from holdfast.scenario.cleanup import recovery
 from holdfast.scenario.injection.injector import Injector
@@ -88,6 +89,7 @@ def test_a_restart_by_the_liveness_probe_is_reported_with_that_cause(events: lis
     restarted = replace(POD, name="django-1", uid="u1", restarts=1, last_end="Error, exit code 137")
     parts = MagicMock(pods=lambda word: [restarted] if word == "application" else [])
     system = MagicMock(platform=on_cluster(None), profile=SHOP, parts=parts)
+    system.parts.liveness_failures = WorkloadReader(system.cluster, SHOP).liveness_failures
     system.cluster.list.return_value = [
         {"message": message, "lastTimestamp": "2026-01-01T10:00:05Z"} for message in events
     ]
@@ -105,6 +107,7 @@ def test_a_proper_name_that_was_hit_has_no_article() -> None:
         profile=SHOP,
         parts=MagicMock(pods=lambda word: [restarted] if word == "application" else []),
     )
+    system.parts.liveness_failures = WorkloadReader(system.cluster, SHOP).liveness_failures
     system.cluster.list.return_value = [{"message": message, "lastTimestamp": "2026"} for message in (FAILED, KILLED)]
     (told,) = recovery.Restarts({"u0": ("dash", "dash-0", 0)}, {"dash-0"}).unexpected(system)
     assert told.startswith("django-1 has restarted 2 times (its liveness probe failed after dash was hit")
@@ -122,6 +125,7 @@ def test_a_restart_that_no_fault_explains_is_the_cause_of_a_red_scenario(
         profile=SHOP,
         parts=MagicMock(pods=lambda word: [restarted] if word == "application" else []),
     )
+    system.parts.liveness_failures = WorkloadReader(system.cluster, SHOP).liveness_failures
     system.cluster.list.return_value = [{"message": message, "lastTimestamp": "2026"} for message in (FAILED, KILLED)]
     world = MagicMock(things=Things(), installation=system, contradiction="")
     restarts = recovery.Restarts({"u0": ("database", "db-0", 0)}, {"db-0"})
