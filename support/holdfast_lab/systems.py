@@ -53,6 +53,7 @@ import yaml
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.paths import examples_dir
 from holdfast.base.yaml_files import read_shipped
+from holdfast.profiles.examples import for_wanted_platform
 from holdfast_lab import optional
 
 if TYPE_CHECKING:  # `up` does not need the client, whose import takes half a second
@@ -173,6 +174,7 @@ class ExampleSystem:
         merged = read_shipped(self.folder / "profile.yaml")
         for change in changes:
             merged = _deep_merge(merged, change)
+        merged = for_wanted_platform(merged, self.folder / "profile.yaml")
         (folder / file).write_text(yaml.safe_dump(merged, sort_keys=False))
         return str(folder / file)
 

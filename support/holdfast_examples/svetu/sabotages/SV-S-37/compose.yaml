@@ -1,4 +1,4 @@
 # The monolith's database lives only as long as its container runs.
-services:
-  svetu-postgres:
-    volumes: [{type: tmpfs, target: /var/lib/postgresql/data, tmpfs: {mode: 0o1777}}]
+volumes:
+  monolith-data:
+    driver_opts: {type: tmpfs, device: tmpfs, o: uid=10002}
