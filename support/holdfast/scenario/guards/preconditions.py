@@ -81,7 +81,7 @@ def await_terminating_pods(world: World) -> None:
     system = world.installation
 
     def terminating_pods(_: Deadline) -> list[str]:
-        overdue_before = system.cluster.now() - timedelta(seconds=_KILL_DELAY_S)
+        overdue_before = system.platform.now() - timedelta(seconds=_KILL_DELAY_S)
         names = []
         for workload in system.profile.entries:
             names.extend(system.parts.terminating(workload, overdue_before))
