@@ -64,7 +64,13 @@ def new_run_dir(run_id: str, parent: Path | None = None) -> Path:
     """Create and return the folder `<UTC time>-<run id>` in `parent`, which defaults to `reports/runs`."""
     run_dir = (parent or reports_dir() / "runs") / f"{datetime.now(UTC):{_TIMESTAMP_FORMAT}}-{run_id}"
     run_dir.mkdir(parents=True, exist_ok=True)
+    prunable_marker_file(run_dir).touch()
     return run_dir
+
+
+def prunable_marker_file(run_dir: Path) -> Path:
+    """Return the path of the file that shows that holdfast created a run's folder, and may delete it once it is old."""
+    return run_dir / ".prunable"
 
 
 def unfinished_marker_file(run_dir: Path) -> Path:

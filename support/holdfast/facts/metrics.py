@@ -11,7 +11,7 @@ from pathlib import Path
 from holdfast.facts.attach import attach_json
 
 LATENCY_ATTACHMENT = "How long answers took"
-_USAGE_FILE = "use.json"  # beside the results of a run
+USAGE_FILE = "use.json"  # beside the results of a run
 
 
 @dataclass(frozen=True, slots=True)
@@ -86,12 +86,12 @@ class RunUsage:
 
     def write(self, run_dir: Path) -> None:
         """Store the usage as JSON in the run's folder."""
-        (run_dir / _USAGE_FILE).write_text(json.dumps(asdict(self)), encoding="utf-8")
+        (run_dir / USAGE_FILE).write_text(json.dumps(asdict(self)), encoding="utf-8")
 
 
 def read_resource_usage(run_dir: Path) -> RunUsage:
     """Return the CPU and memory usage that is stored in a run's folder."""
-    if not (run_dir / _USAGE_FILE).exists():
+    if not (run_dir / USAGE_FILE).exists():
         return RunUsage(missing="only `holdfast test` measures it")
-    document = json.loads((run_dir / _USAGE_FILE).read_text(encoding="utf-8"))
+    document = json.loads((run_dir / USAGE_FILE).read_text(encoding="utf-8"))
     return RunUsage([WorkloadUsage(**fields) for fields in document.pop("parts")], **document)

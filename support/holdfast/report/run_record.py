@@ -63,11 +63,11 @@ class RunRecord:
             with suppress(OSError):  # `use_folder` reports it, once the previous result is gone
                 self._lock(self.folder)
         folders.require_writable(self._latest)
-        _delete_outcome_files(self._latest)  # first, because this works on a full disk too
+        delete_outcome_files(self._latest)  # first, because this works on a full disk too
         self._latest.mkdir(parents=True, exist_ok=True)
         (self._latest / _FILE).touch()
         with _locked_file(self._latest) as file:
-            _delete_outcome_files(self._latest)  # another run may just have ended
+            delete_outcome_files(self._latest)  # another run may just have ended
             self._write(file, UNFINISHED)
             with suppress(Refusal), _watch_project_lock(self._latest):  # a watch in progress still needs its features
                 shutil.rmtree(folders.watch_features_dir(), ignore_errors=True)
@@ -80,7 +80,7 @@ class RunRecord:
         """Reserve the folder that gets this run's results, and mark it as unfinished."""
         self._lock(run_dir)
         self.folder = run_dir
-        _delete_outcome_files(run_dir)
+        delete_outcome_files(run_dir)
         folders.unfinished_marker_file(run_dir).touch()
         with _locked_file(self._latest) as file:
             if self.is_last(file):
@@ -95,7 +95,7 @@ class RunRecord:
         with _locked_file(self._latest) as file:
             is_last = self.is_last(file)
             if is_last:
-                _delete_outcome_files(self._latest)
+                delete_outcome_files(self._latest)
             for junit_file in self.junit_files:
                 is_taken = not is_last and self._is_in_latest(junit_file)
                 target = self.folder / junit_file.name if is_taken else junit_file
@@ -144,12 +144,8 @@ class RunRecord:
         json.dump({"id": self._id, "folder": folder, "why_no_results": why_no_results}, file)
 
     def _lock(self, run_dir: Path) -> None:
-        def refuse(holder: str) -> None:
-            remedy = f"Wait until it has ended, or set {folders.RUN_DIR_VARIABLE} to another folder."
-            raise Refusal(f"{run_dir} is in use by {holder}.", remedy, ExitCode.CONFLICT)
-
         if run_dir not in self._locked:
-            self._locks.enter_context(exclusive_lock(run_dir / ".lock", "another run", refuse))
+            self._locks.enter_context(lock_folder(run_dir))
             self._locked.add(run_dir)
 
 
@@ -222,6 +218,16 @@ def watch_project_dir() -> Iterator[Path]:
                     shutil.rmtree(folders.watch_features_dir(), ignore_errors=True)
 
 
+def lock_folder(run_dir: Path) -> AbstractContextManager[None]:
+    """Reserve a run's folder during the block. Raise Refusal if another run is using it."""
+
+    def refuse(holder: str) -> None:
+        remedy = f"Wait until it has ended, or set {folders.RUN_DIR_VARIABLE} to another folder."
+        raise Refusal(f"{run_dir} is in use by {holder}.", remedy, ExitCode.CONFLICT)
+
+    return exclusive_lock(run_dir / ".lock", "another run", refuse)
+
+
 def _watch_project_lock(latest: Path) -> AbstractContextManager[None]:
     def refuse(holder: str) -> None:
         remedy = "Wait until it has ended, or start this watch in another workspace."
@@ -230,7 +236,8 @@ def _watch_project_lock(latest: Path) -> AbstractContextManager[None]:
     return exclusive_lock(latest / ".watch.lock", "another watch", refuse)
 
 
-def _delete_outcome_files(folder: Path) -> None:
+def delete_outcome_files(folder: Path) -> None:
+    """Delete the summary, the exports and the pages in a run's folder, or in `reports/latest`."""
     for name in _OUTCOME_FILES:
         (folder / name).unlink(missing_ok=True)
 

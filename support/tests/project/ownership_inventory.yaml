@@ -147,6 +147,9 @@ holdfast/profiles/website.py:
 holdfast/programs/go_build.py:
   operations: .patch
   harmless: reads a field of that name
+holdfast/report/old_runs.py:
+  operations: .delete_outcome_files
+  mark: the folder has the file that `new_run_dir` wrote, and only files with holdfast's names go
 holdfast/report/listener.py:
   operations: .drop_test
   harmless: changes only the report

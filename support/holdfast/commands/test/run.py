@@ -22,7 +22,7 @@ from holdfast.clusters import choice
 from holdfast.commands.test import behave_process
 from holdfast.facts import folders
 from holdfast.facts.commands import read_commands
-from holdfast.report import behave_record, placeholders, report, result_files, run_record
+from holdfast.report import behave_record, old_runs, placeholders, report, result_files, run_record
 from holdfast.report.caveats import read_caveats
 from holdfast.report.chat import announcements, messages
 from holdfast.report.dead_workers import report_run_failure
@@ -175,6 +175,7 @@ def _prepare_and_run(
         behave_arguments += [argument for argument in arguments if argument != workspace.RUNNER]
         was_killed = last_dir is not None and folders.unfinished_marker_file(last_dir).exists()
         record.use_folder(run_dir)
+        old_runs.prune()
         if was_killed:  # --failed misses what that run never reached
             report_run_failure(selection.parse_behave_config(arguments), run_dir / "results", _KILLED)
         if render:
