@@ -50,9 +50,9 @@ def _assert_earlier_downtime_within(incident: Incident, limit: float) -> None:
     for probe in traffic.endpoint_probes:
         first_mark = min(traffic.run.marks.values())
         earlier = [attempt for attempt in traffic.attempts(probe) if attempt.end < incident.fault_started_at]
-        if not any(attempt.failed and attempt.end >= first_mark for attempt in earlier):
-            continue
         bounds = downtime(earlier, first_mark)
+        if not (bounds.outages or bounds.lower):
+            continue
         summary = f"The downtime after an earlier fault was {bounds}. The limit is {limit:g} s."
         if bounds.lower > limit:
             raise Broken(summary)

@@ -8,7 +8,7 @@ end, and a failure proves only that it did not. So the exact downtime is never k
     upper      |------------------------------------|   start of the last success to end of the next
 
 The service counts as recovered only after STABLE_RECOVERY_S seconds without a failure. Failures that are closer
-together belong to one outage. Requests that hang and then succeed raise the upper bound, even if nothing fails.
+together belong to one outage. A stall, in which requests are sent and none succeeds, counts even if nothing fails.
 
 A write counts from the moment its statement was sent, if that is known. An indeterminate attempt counts as a failure,
 because its client received no confirmation.
@@ -29,7 +29,9 @@ from holdfast.verdicts.unobserved import UnobservedPeriod, longest_observed_part
 
 STABLE_RECOVERY_S = 5.0  # uninterrupted success after which a service counts as recovered
 
-_SUCCESSES_BEFORE_RELAPSE = 10  # steady, in a row, and all answered before the failure started
+_SHORTEST_STALL_S = 1.0  # a shorter one may be a slow response
+_LATENCY_SAMPLES = 20  # the slowest of so many responses before a stall counts as normal
+_SUCCESSES_BEFORE_RELAPSE = 10  # steady, in a row, and all answered before the failure started; or STABLE_RECOVERY_S
 _MIN_CONTINUING_RELAPSES = 5  # fewer may be the stages of one fault, such as the evictions of a drain
 # The final streak of successes is compared with the longest streak before a relapse.
 _AWAITED_STREAK_FACTOR = 3  # the traffic runs until the final streak is this many times as long
@@ -139,11 +141,31 @@ def downtime(
             upper_bounds.append(later.end - earlier.earliest_effect_at)
 
     return Downtime(
-        lower=max((outage.lower for outage in outages), default=0.0),
+        lower=max([_longest_stall(finished, successes, since), *(outage.lower for outage in outages)]),
         upper=max(upper_bounds, default=inf),
         outages=outages,
         failed_before=len(failures) - len(failures_since_fault),
     )
+
+
+def _longest_stall(attempts: Sequence[Attempt], successes: Sequence[Attempt], since: float) -> float:
+    """Return a lower bound on the longest time in which requests were sent and none succeeded, or 0 if it is short.
+
+    Only a gap that ends with a slow success counts. The observer's own delays are left out, and so is a normal response
+    time at both ends. `successes` are sorted by end.
+    """
+    longest = 0.0
+    sent: list[Attempt] = []
+    for index, (earlier, later) in enumerate(pairwise(successes), start=1):
+        if later.end - earlier.end < _SHORTEST_STALL_S or later.seconds < _SHORTEST_STALL_S:
+            continue
+        sent = sent or sorted((attempt for attempt in attempts if attempt.start >= since), key=start_time)
+        normal_s = max(success.seconds for success in successes[max(0, index - _LATENCY_SAMPLES) : index])
+        first, last = (bisect_left(sent, moment, key=start_time) for moment in (earlier.end, later.end - normal_s))
+        if unanswered := sent[first:last]:
+            observer_pause_s = max(attempt.start - attempt.planned for attempt in unanswered)
+            longest = max(longest, unanswered[-1].start - unanswered[0].start - normal_s - observer_pause_s)
+    return longest if longest >= _SHORTEST_STALL_S else 0.0
 
 
 def allow_for_gaps(bounds: Downtime, unobserved: Sequence[UnobservedPeriod]) -> Downtime:
@@ -187,6 +209,8 @@ def recovery_time_since(attempts: Sequence[Attempt], moment: Moment, fault: floa
             upper = max(upper, later.end - max(earlier.start, moment.earliest))
     if not relevant:
         upper = inf
+    all_successes = sorted((attempt for attempt in attempts if attempt.ok), key=end_time)
+    lower = max(lower, _longest_stall(relevant, all_successes, moment.latest))
 
     failed_before = sum(attempt.failed and attempt.end < fault for attempt in attempts)
     return Downtime(lower, upper, outages, failed_before)
@@ -349,9 +373,11 @@ def find_relapses(attempts: Sequence[Attempt], fault: float, since: Moment | Non
         if attempt.ok:
             streak.append(attempt)
             continue
-        steady_successes = sum(not success.extra and success.end <= attempt.start for success in streak)
+        answered_at = [success.end for success in streak if not success.extra and success.end <= attempt.start]
+        has_lasted = attempt.start - min(answered_at, default=inf) >= STABLE_RECOVERY_S
+        had_recovered = has_lasted or len(answered_at) >= _SUCCESSES_BEFORE_RELAPSE
         is_after_moment = since is not None and attempt.start > since.latest
-        if steady_successes >= _SUCCESSES_BEFORE_RELAPSE and (failures or is_after_moment):
+        if had_recovered and (failures or is_after_moment):
             relapse_indexes.append(index)
             longest_streak = max(longest_streak, len(streak))
         failures.append(attempt)

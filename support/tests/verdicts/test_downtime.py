@@ -9,7 +9,7 @@ from dataclasses import dataclass, replace
 import pytest
 
 from holdfast.verdicts.attempts import Attempt, AttemptOutcome, Journal, latest_streak, measure_unobserved_time
-from holdfast.verdicts.downtime import STABLE_RECOVERY_S, downtime, longest_gap
+from holdfast.verdicts.downtime import STABLE_RECOVERY_S, Moment, downtime, longest_gap, recovery_time_since
 from holdfast.verdicts.verdict import measure
 
 BEFORE_S, AFTER_S = 15.0, 25.0  # seconds of a healthy service around each simulated outage
@@ -153,8 +153,8 @@ def test_a_response_after_the_clients_timeout_counts_as_failed() -> None:
         replace(attempt, end=attempt.start + 4.0) if 20.0 <= attempt.start < 26.0 else attempt
         for attempt in steady(20.0, 0.0, 50.0)
     ]
-    assert downtime(attempts, 20.0).lower == 0.0
-    assert downtime(attempts, 20.0, patience=2.0).lower == pytest.approx(2.0, abs=0.1)
+    assert downtime(attempts, 20.0).outages == []
+    assert downtime(attempts, 20.0, patience=2.0).worst.lower == pytest.approx(2.0, abs=0.1)
 
 
 def test_failures_before_the_fault_are_counted_apart() -> None:
@@ -233,3 +233,36 @@ def test_extra_attempts_narrow_an_outage_and_a_stray_one_does_not_lengthen_it() 
     assert downtime(stray, 9.0).lower == downtime(made, 9.0).lower == pytest.approx(4.0, abs=0.011)
     again = [replace(attempt, outcome="fail") if attempt.seq == 1700 else attempt for attempt in made]
     assert downtime(again, 9.0).lower > 6.9, "a steady one does: success has not held"
+
+
+def hanging_between(start, end, *, is_sent=lambda _: True):
+    """Ten requests a second for 30 s. Those that arrive between the two times are answered at the later one."""
+    times = [seq / 10 for seq in range(300) if is_sent(seq / 10)]
+    return [Attempt("page", seq, at, at, end if start <= at < end else at + 0.02, "ok") for seq, at in enumerate(times)]
+
+
+def test_a_hang_after_which_every_request_succeeds_has_two_close_bounds():
+    bounds = downtime(hanging_between(10, 18), 10)
+    assert (bounds.lower, bounds.upper) == pytest.approx((7.88, 8.1))
+
+
+def test_a_pause_of_the_observer_is_no_hang():
+    assert downtime(hanging_between(10, 18, is_sent=lambda at: not 10.2 < at < 18), 10).lower == 0
+
+
+def test_slow_responses_are_no_hang():
+    slow = [Attempt("page", seq, seq / 2, seq / 2, seq / 2 + 3, "ok") for seq in range(60)]
+    assert downtime(slow, 10).lower == 0
+
+
+def test_requests_that_a_paused_observer_sends_late_are_no_hang():
+    def delayed(attempt):
+        if attempt.start == 10:  # in flight when the pause begins
+            return replace(attempt, end=13.1)
+        return replace(attempt, start=13, end=13.11) if 10 < attempt.start < 13.05 else attempt
+
+    assert downtime(map(delayed, hanging_between(0, 0)), 5).lower == 0
+
+
+def test_a_hang_counts_towards_the_time_since_a_later_moment():
+    assert recovery_time_since(hanging_between(10, 28), Moment(12, 12), 10).lower == pytest.approx(15.88)
