@@ -48,6 +48,9 @@ _PROBE_TITLES = {
     _PUBLISH_PROBE: "new listings",
     _SERVICE_PROBE: "pages from the listings service",
     _MONOLITH_PROBE: "pages from the monolith",
+    f"invited-{SEARCH}": "searches in the listings service",
+    f"invited-{CHANGE}": "changes in the listings service",
+    f"ordinary-{SEARCH}": "searches in the monolith",
 }
 _STRICT_ACTIVITY = "using both the monolith and the listings service"
 # Requests per second, by activity, customer group and operation. The totals are those that the promises name:
