@@ -6,7 +6,7 @@ from decimal import Decimal
 
 from holdfast.base.expect import expect
 from holdfast.checks import failed_requests, served, silence
-from holdfast.checks.web import soak_test
+from holdfast.checks.web import soak_test, visitors
 from holdfast.language.grammar import given, then, when
 from holdfast.language.vocabulary import Duration
 from holdfast.scenario.incident import incident_of
@@ -14,6 +14,12 @@ from holdfast.scenario.traffic import traffic_guard
 from holdfast.scenario.world import Context
 from holdfast.stores.common import isolated_member
 from holdfast.stores.common.base_store import begin_writing, find_any_store
+
+
+@given("the website is used {rate:Rate}")
+def website_is_used(context: Context, rate: str) -> None:
+    """Send the customers' traffic at exactly this rate. Each user acts once a second. Put it before that traffic."""
+    visitors.set_rate(context.world, rate)
 
 
 @given("customers are {doing:Doing}")

@@ -475,8 +475,8 @@ requirements:
   evidence:
     - customers open their profile and send inference requests during a rollout of the next version, and of one that
       cannot start and is rolled back
-  limit: 0 failed of at least 3000
-  limit_in_words: No request fails, out of at least 3,000.
+  limit: 0 failed
+  limit_in_words: No request fails.
   refusal: the broken version gets no request
   harm: disruptive
 - id: BS-408

@@ -32,8 +32,8 @@ requirements:
   title: Every confirmed write is still on every database server, even after the old primary has rejoined.
   priority: P0
   evidence: the durability settings are checked; afterwards every acknowledged write is read back from every member
-  limit: none lost, of at least 200 before and 200 after the failure
-  limit_in_words: No confirmed write is lost. At least 200 writes are confirmed before the fault, and 200 after it.
+  limit: none lost
+  limit_in_words: No confirmed write is lost.
   harm: disruptive
   judged_by: [is healthy again, is still there]
 - id: DB-105
@@ -86,10 +86,9 @@ requirements:
   evidence: >-
     the durability settings and the volume are checked; the only server, or the primary, gets SIGKILL; clients write as
     in DB-102
-  limit: 60 s; none lost, of at least 200 before and 200 after the failure
+  limit: 60 s; none lost
   limit_in_words: >-
-    Writes succeed again within 60 s, and no confirmed write is lost. At least 200 writes are confirmed before the
-    fault, and 200 after it.
+    Writes succeed again within 60 s, and no confirmed write is lost.
   harm: disruptive
 - id: DB-111
   capability: Failover
@@ -115,8 +114,7 @@ requirements:
   evidence: >-
     after the team's `fail_over` command, a different server responds at the same address; clients write as in DB-102,
     and their writes are read back at that address
-  limit: the profile's `back_within_s`; none lost, of at least 200 before and 200 after the failover
+  limit: the profile's `back_within_s`; none lost
   limit_in_words: >-
-    Writes succeed again within the profile's `back_within_s`, and no confirmed write is lost. At least 200 writes are
-    confirmed before the failover, and 200 after it.
+    Writes succeed again within the profile's `back_within_s`, and no confirmed write is lost.
   harm: disruptive

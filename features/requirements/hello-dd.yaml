@@ -391,8 +391,8 @@ requirements:
   priority: P1
   evidence: >-
     customers open pages during a rollout of the gateway's next version, and of one that cannot start and is rolled back
-  limit: 0 failed of at least 3000
-  limit_in_words: No request fails, out of at least 3,000.
+  limit: 0 failed
+  limit_in_words: No request fails.
   refusal: the broken version gets no request
   harm: disruptive
 

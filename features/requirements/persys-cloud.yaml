@@ -469,8 +469,8 @@ requirements:
   evidence:
     - 50 requests a second, on new and on keep-alive connections, while every pod is replaced
     - a request that is in flight when its pod terminates is completed
-  limit: 0 failed of at least 1500
-  limit_in_words: No request fails, out of at least 1,500.
+  limit: 0 failed
+  limit_in_words: No request fails.
   refusal: an update in which no pod changed proves nothing
   harm: disruptive
 

@@ -78,10 +78,9 @@ requirements:
   evidence: >-
     the commit settings of every database and login role are checked, and no table is unlogged; acknowledged writes are
     compared with each member's rows once all have recovered, and again after a final restart of all members
-  limit: none lost, doubled or altered, of at least 200 before and 200 after the failure
+  limit: none lost, doubled or altered
   limit_in_words: >-
-    No confirmed write is lost, duplicated or altered. At least 200 writes are confirmed before the fault, and 200 after
-    it.
+    No confirmed write is lost, duplicated or altered.
   harm: disruptive
   judged_by: [is healthy again, is still there]
 - id: PG-105
@@ -180,10 +179,9 @@ requirements:
   evidence: >-
     the settings and the volume are checked as in PG-104 and PG-109; the only server, or the primary, gets SIGKILL;
     clients write as in PG-102
-  limit: 60 s; none lost, of at least 200 before and 200 after the failure
+  limit: 60 s; none lost
   limit_in_words: >-
-    Writes succeed again within 60 s, and no confirmed write is lost. At least 200 writes are confirmed before the
-    fault, and 200 after it.
+    Writes succeed again within 60 s, and no confirmed write is lost.
   harm: disruptive
 
 # ------------------------------------------------------------------ Provider's failover
@@ -194,10 +192,9 @@ requirements:
   evidence: >-
     after the team's `fail_over` command, a different server responds at the same address; clients write as in PG-102,
     and their writes are read back at that address
-  limit: the profile's `back_within_s`; none lost, of at least 200 before and 200 after the failover
+  limit: the profile's `back_within_s`; none lost
   limit_in_words: >-
-    Writes succeed again within the profile's `back_within_s`, and no confirmed write is lost. At least 200 writes are
-    confirmed before the failover, and 200 after it.
+    Writes succeed again within the profile's `back_within_s`, and no confirmed write is lost.
   harm: disruptive
 
 # ------------------------------------------------------------------ Backups

@@ -26,9 +26,9 @@ requirements:
   evidence: >-
     the durability settings; the history of publisher confirms, deliveries and consumer acknowledgements; the messages
     that remain unread
-  limit: none lost, of at least 200 before and 200 after the failure; repeats are counted, and break nothing
+  limit: none lost; repeats are counted, and break nothing
   limit_in_words: >-
-    No accepted message is lost. At least 200 are accepted before the fault, and 200 after it. A message may be
+    No accepted message is lost. A message may be
     delivered twice, and the report counts those cases.
   harm: destructive
   judged_by: [is healthy again, at least once]

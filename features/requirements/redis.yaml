@@ -52,8 +52,8 @@ requirements:
   evidence: >-
     every server has an append-only file; every write is read back from every server afterwards; the loss of one that
     no replica had acknowledged is counted, but allowed
-  limit: none lost, of at least 200 before and 200 after the failure
-  limit_in_words: No replicated write is lost. At least 200 writes are replicated before the fault, and 200 after it.
+  limit: none lost
+  limit_in_words: No replicated write is lost.
   harm: disruptive
   judged_by: [is healthy again, is still there]
 - id: RD-105

@@ -50,10 +50,10 @@ requirements:
   source: general
   priority: P0
   evidence: >-
-    requests run from when the first pod terminates until the last is replaced, and continue until 3000 have been sent;
-    the rate is raised during the replacement, and fewer than 100 requests in that time is inconclusive
-  limit: 0 failed of at least 3000
-  limit_in_words: No request fails, out of at least 3,000.
+    requests run from when the first pod terminates until the last is replaced, and continue until they amount to a
+    minute at the steady rate; the rate is raised during the replacement, and too few requests then are inconclusive
+  limit: 0 failed
+  limit_in_words: No request fails.
   harm: disruptive
 - id: WB-103
   capability: Availability
@@ -72,8 +72,8 @@ requirements:
   evidence: >-
     each workload of the website is rolled out in turn; the broken version has an image that does not exist; requests
     run as in WB-102, also during the rollback
-  limit: 0 failed of at least 3000
-  limit_in_words: No request fails, out of at least 3,000.
+  limit: 0 failed
+  limit_in_words: No request fails.
   harm: disruptive
 - id: WB-105
   capability: Availability
@@ -134,8 +134,8 @@ requirements:
   source: general
   priority: P0
   evidence: a node that runs one of the website's pods is cordoned, and pods are evicted
-  limit: 0 failed of at least 3000; empty in 5 min
-  limit_in_words: No request fails, out of at least 3,000. The drain takes at most 5 min.
+  limit: 0 failed; empty in 5 min
+  limit_in_words: No request fails. The drain takes at most 5 min.
   harm: disruptive
 - id: WB-117
   capability: Availability
@@ -190,9 +190,9 @@ requirements:
   source: general
   priority: P0
   evidence: records are created as the profile describes, and each is read back through the website
-  limit: 0 lost, 0 doubled, of at least 200 before and 200 after
+  limit: 0 lost, 0 doubled
   limit_in_words: >-
-    No confirmed write is lost or duplicated. At least 200 writes are confirmed before the fault, and 200 after it.
+    No confirmed write is lost or duplicated.
   harm: disruptive
 - id: WB-115
   capability: Customer data

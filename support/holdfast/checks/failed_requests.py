@@ -19,14 +19,14 @@ def assert_no_failures(world: World) -> None:
         return f"{statistics.all_requests.failed:,} of {statistics.all_requests.requests:,} requests failed"
 
     _record_error_limit(world, 0.0)
-    _assert_statistics(world, served.has_error_rate_at_most(0), reason, 0.0, only_none_failed=world.ending)
+    _assert_statistics(world, served.has_error_rate_at_most(0), reason, only_none_failed=world.ending)
 
 
 def assert_error_rate(world: World, percent: Decimal) -> None:
     """Raise Broken if more than `percent` of the requests have failed."""
     matcher = served.has_error_rate_at_most(float(percent))
     _record_error_limit(world, float(percent))
-    _assert_statistics(world, matcher, lambda _: f"More than {percent} % of requests failed", float(percent))
+    _assert_statistics(world, matcher, lambda _: f"More than {percent} % of requests failed")
 
 
 def assert_no_long_outage(world: World, site: str, seconds: float) -> None:
@@ -52,9 +52,8 @@ def _assert_statistics(
     world: World,
     matcher: ComplaintMatcher[RequestStatistics],
     reason: Callable[[RequestStatistics], str],
-    percent: float = served.DEFAULT_ERROR_PERCENT,
     *,
     only_none_failed: bool = False,
 ) -> None:
-    statistics = served.collect_statistics(world, only_none_failed=only_none_failed, percent=percent)
+    statistics = served.collect_statistics(world, only_none_failed=only_none_failed)
     expect(statistics, matcher, reason(statistics))

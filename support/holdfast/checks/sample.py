@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from collections import Counter, defaultdict
+from collections import defaultdict
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
-from math import ceil, inf
+from math import inf
 
 from holdfast.base.errors import Broken, Unknown, explanation_of
 from holdfast.base.explanation import Explanation
@@ -98,32 +98,6 @@ def _with_remarks(explanation: Explanation, remarks: Sequence[str]) -> Explanati
         )
     *details, detail = explanation.details
     return replace(explanation, details=[*details, replace(detail, text="; ".join([detail.text, *remarks]))])
-
-
-def enlarge(world: World, sample_start: SampleStart, percent: float) -> None:
-    """Send more requests until the failures so far are at most `percent` of the total.
-
-    Stop if even the largest allowed sample would be too small. Also collect enough successful writes to check for data
-    loss.
-    """
-    traffic = world.traffic
-    awaited_size = 0
-    while percent and not traffic.running_probes.stopped and traffic.largest_sample(0):
-        sizes: Counter[str] = Counter()
-        failures: Counter[str] = Counter()
-        for group, attempt in _finished_attempts(traffic, sample_start.since, with_dense=False):
-            sizes[group] += 1
-            if not attempt.ok:
-                failures[group] += 1
-        wanted_size = 0
-        for group, failed in failures.items():
-            sufficient_size = max(ceil(100 * failed / percent), failed + traffic.specification.min_writes)
-            if sufficient_size > sizes[group]:
-                wanted_size = max(wanted_size, sufficient_size)
-        if not awaited_size < wanted_size <= traffic.largest_sample(min(sizes.values(), default=0)):
-            return
-        await_requests(world, replace(sample_start, needed=wanted_size * len(sizes)), dense_count=False)
-        awaited_size = wanted_size
 
 
 def longest_pause(traffic: Traffic) -> float:

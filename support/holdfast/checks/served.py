@@ -8,7 +8,7 @@ from dataclasses import dataclass, field, replace
 from math import ceil, inf
 
 from holdfast.base.errors import Unknown
-from holdfast.base.explanation import Complaint
+from holdfast.base.explanation import Complaint, Explanation
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.checks import sample
 from holdfast.checks.autoscaler.latency import read_latency
@@ -25,6 +25,7 @@ from holdfast.scenario.world import AboutTraffic, World
 from holdfast.stores.common.failover import Failover
 from holdfast.verdicts.attempts import Attempt, Journal
 from holdfast.verdicts.downtime import format_downtime
+from holdfast.verdicts.evidence import MIN_BASELINE, may_be_chance
 from holdfast.verdicts.gaps import SuccessGap
 from holdfast.verdicts.own_load import (
     OVERLOAD_REMEDY,
@@ -40,8 +41,6 @@ _MIN_REQUESTS_IN_LOAD_SPIKE = 1000  # so that 0.1 % is one request
 _SLACK_S = 0.5  # how much later than the limit the observer may receive a response
 _UNAVAILABLE = 503
 _MAX_ERRORS_SHOWN = 3
-# Sizes the sample if a step names no error rate, since a later step may judge the same sample.
-DEFAULT_ERROR_PERCENT = 1.0
 SERVED = "served"  # in place of a group's name: every request that succeeded
 _KNOWN_PERCENTILE = 95  # the only one that the observer computes itself
 
@@ -107,29 +106,26 @@ class RequestStatistics(AboutTraffic):
         return f"{self.failed} of {self.requests} failed, 95 % within {self.p95:.2f} s"
 
 
-def collect_statistics(
-    world: World, *, only_none_failed: bool = False, percent: float = DEFAULT_ERROR_PERCENT
-) -> RequestStatistics:
+def collect_statistics(world: World, *, only_none_failed: bool = False) -> RequestStatistics:
     """Stop the traffic and return its statistics. Raise Unknown if the observer did not keep its schedule.
 
-    The sample is made large enough to judge an error rate of `percent`. With `only_none_failed`, the caller computes no
-    error rate, so dense requests count towards the sample too.
+    With `only_none_failed`, the caller computes no error rate, so dense requests count towards the sample too.
     """
     statistics = world.things.find(RequestStatistics)
     if statistics is None:
-        statistics = _collect(world, percent, dense_count=only_none_failed)
+        statistics = _collect(world, dense_count=only_none_failed)
         world.things.put(statistics)  # the traffic has stopped, so later steps judge the same requests
     return statistics
 
 
-def _collect(world: World, percent: float, *, dense_count: bool) -> RequestStatistics:
+def _collect(world: World, *, dense_count: bool) -> RequestStatistics:
     """Collect the sample that suits the scenario: that of a load spike, of a fault, or of replaced pods."""
     if world.things.find(LoadPeak):
         return _load_spike_statistics(world)
     incident = world.find_incident(Incident)
     if incident and (world.things.find(SampleStart) is None or incident.traffic.running_probes.stopped):
         return _fault_statistics(incident)
-    return _pod_replacement_statistics(world, world.things.get(SampleStart), percent, dense_count=dense_count)
+    return _pod_replacement_statistics(world, world.things.get(SampleStart), dense_count=dense_count)
 
 
 def _load_spike_statistics(world: World) -> RequestStatistics:
@@ -180,9 +176,7 @@ def _has_application(incident: Incident) -> bool:
     return bool(profile.web and profile.site.workloads)
 
 
-def _pod_replacement_statistics(
-    world: World, sample_start: SampleStart, percent: float, *, dense_count: bool
-) -> RequestStatistics:
+def _pod_replacement_statistics(world: World, sample_start: SampleStart, *, dense_count: bool) -> RequestStatistics:
     """Return the request statistics from the first pod deletion until all are replaced and the sample is full."""
     traffic = world.traffic
     deletion = world.things.find(Deletion)
@@ -209,8 +203,6 @@ def _pod_replacement_statistics(
         traffic.lower_rate()
     if rollback is None:
         rollback = fault_window.roll_back(world, dense=not already_broken)
-    if sample_start.by_fault:
-        sample.enlarge(world, sample_start, percent)
     journal = traffic.stop()
     attempts = _attempts_of_all_groups(traffic, journal) or journal.attempts()
     pause = sample.longest_pause(traffic)
@@ -318,6 +310,8 @@ def has_error_rate_at_most(percent: float) -> ComplaintMatcher[RequestStatistics
             if (others := counted.without_self_inflicted) and others.percent_failed <= percent and not problems:
                 raise Unknown(describe_own_failures(counted.failed - others.failed))
             unsent_failures, _ = counted.unsent
+            if may_be_chance(counted.failed, counted.requests, percent / 100) and not (problems or unsent_failures):
+                raise Unknown(_explain_small_sample(counted, percent))
             share = f", {counted.percent_failed:.1f} % at the full rate" if unsent_failures and percent else ""
             errors = " | ".join(counted.errors)
             problems = [f"{counted.failed} of {counted.requests} requests failed{share}: {errors}", *problems]
@@ -328,6 +322,15 @@ def has_error_rate_at_most(percent: float) -> ComplaintMatcher[RequestStatistics
 
     judge = _allowing_for_gaps(_check_each_group(complaints), is_safe)
     return _matcher_with_evidence(f"at most {percent:g} % of the requests failed", judge)
+
+
+def _explain_small_sample(statistics: RequestStatistics, percent: float) -> Explanation:
+    headline = (
+        f"{statistics.failed} of {statistics.requests} requests failed. That is too few requests to tell whether more "
+        f"than {percent:g} % fail."
+    )
+    remedy = "Allow more requests, with more capacity or a higher `most_per_second`, or limit the downtime instead."
+    return Explanation(headline, observations=statistics.errors[:_MAX_ERRORS_SHOWN], remedies=[remedy])
 
 
 def _allowing_for_gaps(
@@ -466,7 +469,7 @@ def measure_median_latencies(incident: Incident) -> MedianLatencies:
     before = compute_service_statistics(attempts, journal.warm_up_ended_at, incident.fault_started_at)
     during = compute_service_statistics(attempts, incident.injected_at, ends)
     successes_before = before.attempts - before.failed
-    if min(successes_before, during.attempts) < incident.traffic.specification.min_requests_since_fault:
+    if successes_before < MIN_BASELINE or during.attempts < incident.traffic.specification.min_requests_since_fault:
         raise Unknown(
             f"too few requests to compare latency: {successes_before} succeeded before the fault, "
             f"and {during.attempts} were sent during it"

@@ -250,8 +250,8 @@ class Customer:
         Set `read_only` if the steps change nothing. If the website stops responding, the remaining sessions are skipped
         and get the last failure as their result. After Ctrl-C, timeouts are short, and the first one skips the rest.
         """
-        if self.traffic and self.traffic.run.journal.safe_concurrency:
-            concurrency = min(concurrency, self.traffic.run.journal.safe_concurrency)
+        if self.traffic and self.traffic.run.journal.concurrency_limit:
+            concurrency = min(concurrency, self.traffic.run.journal.concurrency_limit)
         timeout_s = script.max_duration_s(payload["steps"]) + _RATE_LIMIT_WAIT_S
         batch_size = max_batch_size = _BATCH_SIZE
         if read_only:

@@ -39,7 +39,7 @@ from holdfast.profiles.website import Journey
 from holdfast.scenario.guards.safety import require_free_space_in_stores
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.traffic import OUTSIDE, THROUGH, Traffic
-from holdfast.scenario.traffic.spec import MIN_REQUESTS_IN_RELEASE, TrafficSpec
+from holdfast.scenario.traffic.spec import TrafficSpec
 from holdfast.verdicts.attempts import Attempt
 from holdfast.verdicts.downtime import downtime
 from holdfast.verdicts.ledger import StoredRow, format_write_id
@@ -49,9 +49,8 @@ RATE = 10.0  # journeys per second
 _MAX_REQUEST_RATE = 100.0  # per second; limited because each record must be read back and deleted individually
 _INGRESS_RATE = 5.0  # journeys per second at each ingress address
 _DEFAULT_CUSTOMER = [("customer", "customer")]
-_MIN_RELEASE_SAMPLE = 300  # attempts to observe from the start of a rollout if none fails: 30 s at the default rate
+_MIN_RELEASE_SAMPLE = 300  # attempts to observe from the start of a rollout: 30 s at the default rate
 _PAGINATION_CHECK_ATTEMPTS = 3  # the most that `rule_out_pagination` makes per writing action, even if rejected
-_RESERVED_ATTEMPTS = 100  # a sample stays this far below the limit, because attempts continue until the traffic stops
 _ATTEMPT_MARGIN_S = 2.0  # added to the timeouts of one attempt
 _MAX_ATTEMPT_S = 25.0  # the traffic must be able to stop within 30 s
 _ORPHANED_S = 45.0  # how long traffic continues after its run is killed, with a margin
@@ -103,19 +102,6 @@ class JourneyTraffic(Traffic):
         at_most = so_far + self.probe.rate * _ORPHANED_S + uncounted_rate * (elapsed + _ORPHANED_S)
         limit = len(self.trials) + self.allowed * len(runs) if self.allowed else inf
         return int(min(limit, so_far)), int(min(limit, at_most))
-
-    def largest_sample(self, made: int) -> int:
-        """Return the most attempts that a rollout can be observed for, including the `made` ones so far.
-
-        This is the usual sample size, reduced if it would exceed the profile's `most_journeys`.
-        """
-        remaining = (
-            self.allowed
-            - self.run.journal.count_without(OUTSIDE)
-            - len(self.run.journal.throttled)
-            - _RESERVED_ATTEMPTS
-        )
-        return min(MIN_REQUESTS_IN_RELEASE, made + max(0, remaining)) if self.allowed else MIN_REQUESTS_IN_RELEASE
 
     def writes(self, write_index: int) -> list[tuple[Attempt, dict[str, Any]]]:
         """Return (ledger entry, outcome and session) for each time that the traffic has sent this writing action."""
@@ -322,7 +308,8 @@ def start(customer: Customer, template: Script, title: str, rate: float) -> Jour
     for counter in leftover_counters:
         counter.count = lambda: (1, limit)
     system.left_data.record()
-    run = system.observer.start(ProbePlan([probe], MAX_PROBE_RUN_S, yields=True, most=allowed))
+    plan = ProbePlan([probe], MAX_PROBE_RUN_S, yields=True, most=allowed, fixed_rate=rate <= system.fixed_rate)
+    run = system.observer.start(plan)
     spec = TrafficSpec(
         titles={WRITES: title},
         max_rate=_MAX_REQUEST_RATE / script.count_requests(journey.steps),

@@ -36,7 +36,7 @@ from holdfast.journeys import step_text
 from holdfast.language.own_steps import prefer_team_steps, registry, shipped_definitions
 from holdfast.language.step_matchers import parse_matcher, team_types_kept
 from holdfast.language.wording.translator import Translator
-from holdfast.profiles import GENERAL_FOLDERS, Profile, known_profiles, load_profile, profile_names
+from holdfast.profiles import GENERAL_FOLDERS, Profile, known_profiles, load_profile, profile_names, rates
 from holdfast.profiles.stores import QUEUE, nouns_of
 from holdfast.profiles.systems import SYSTEMS, System, Words, resolved, systems_in
 from holdfast.scenario import incident
@@ -307,7 +307,7 @@ def register(scope: StepScope | None = None) -> None:
         behave.register_type(**{type_name: _one_of(general_words, words_by_system)})
     for system in scope.systems:
         behave.register_type(**resolved(system.types))
-    behave.register_type(Duration=_duration, Count=_count, Percent=_percent, Somebody=_somebody)
+    behave.register_type(Duration=_duration, Count=_count, Percent=_percent, Somebody=_somebody, Rate=_rate)
     behave.register_type(SiteAction=parse.with_pattern(step_text.actions_pattern(scope.profiles))(lambda text: text))
 
 
@@ -375,6 +375,12 @@ def _count(text: str) -> int:
 def _percent(text: str) -> Decimal:
     """Such as 95 % or 8.25 %."""
     return Decimal(text.removesuffix(" %"))
+
+
+@parse.with_pattern(f"{rates.FREQUENCY_PATTERN}|by {rates.USERS_PATTERN}")  # type: ignore[untyped-decorator]
+def _rate(text: str) -> str:
+    """Such as once a second, 5 times a second, 30 times a minute, or by 20 users."""
+    return text.removeprefix("by ")
 
 
 @parse.with_pattern(step_text.CUSTOMER_PATTERN)  # type: ignore[untyped-decorator]

@@ -167,18 +167,22 @@ class ProbePlan:
     most: int = 0  # total attempts after which the run ends as interrupted; 0 for no limit
     spares: BackoffMode = "never"  # when overload lowers the rate, if `yields` is off
     slow_start: bool | None = None  # by default, a run that yields and a store's writers ramp up
+    fixed_rate: bool = False  # whether the team has set the rate, which turns off `yields` and the slow start
     limits: WriterLimits = field(default_factory=current_limits)
 
     def body(self, run: str) -> Spec:
         """Return the JSON request that starts this plan on an agent, under the name `run`."""
         probes = [self.limits.apply_to(probe.spec()) for probe in self.probes]
         writes_to_store = all("." in probe["kind"] for probe in probes)  # the kind is then the name of a module
+        slow_start = (self.yields or writes_to_store) if self.slow_start is None else self.slow_start
         pacing: Spec = {
-            "slow_start": (self.yields or writes_to_store) if self.slow_start is None else self.slow_start,
+            "slow_start": slow_start and not self.fixed_rate,
+            "yields": self.yields and not self.fixed_rate,
+            "fixed_rate": self.fixed_rate,
             "connections": self.limits.connections,
         }
         if self.yields and self.seconds >= MAX_PROBE_RUN_S:  # a shorter plan is meant to end at its deadline
             pacing["longest_s"] = _LONGEST_SLOW_S
-        options = {"uneven": self.uneven, "yields": self.yields, "unguarded": list(self.unguarded), "most": self.most}
+        options = {"uneven": self.uneven, "unguarded": list(self.unguarded), "most": self.most}
         basics = {"id": run, "deadline_s": self.seconds, "probes": probes, "left": list(self.left)}
         return {**basics, **options, **pacing, "spares": self.spares}

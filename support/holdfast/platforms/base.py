@@ -61,7 +61,7 @@ class Platform(ABC):
     NotFound for an instance that is gone. The defaults are those of a platform that is not Kubernetes.
     """
 
-    is_kubernetes = False  # for code about Kubernetes itself that has nothing to do elsewhere
+    is_kubernetes = False  # guards Kubernetes-only code that other platforms can do without
     noun = "the project"  # what messages call the place where the instances run
     setting_noun = "variable"  # what messages call one of the values that `settings` returns
 
@@ -73,7 +73,7 @@ class Platform(ABC):
     @property
     @abstractmethod
     def location(self) -> str:
-        """Where the run takes place, as it follows the system's name: `in the Compose project "orders"`."""
+        """Where the run takes place, to put after the system's name: `in the Compose project "orders"`."""
 
     @property
     def runs_on_this_host(self) -> bool:
@@ -87,11 +87,11 @@ class Platform(ABC):
 
     @property
     def observer_location(self) -> str:
-        """Where the observer's requests come from, as it follows the word "from"."""
+        """The source of the observer's requests, as a phrase to put after "from"."""
         return self.noun
 
     @property
-    def hosts_this_process(self) -> bool:
+    def holdfast_runs_inside(self) -> bool:
         """Whether holdfast itself runs on the platform, so that its requests skip the load balancer in front of it."""
         return False
 

@@ -221,8 +221,8 @@ class Profile(_Stores):
     """whether this profile's faults may overlap with those of other profiles that also set this key. By default, that
     is true for a profile with only stores"""
     most_per_second: float = Field(default=300, ge=0.1)
-    """the maximum requests or writes per second of each traffic stream, at least 0.1. A low value slows scenarios
-    down"""
+    """the maximum requests or writes per second of each traffic stream, at least 0.1. A low value measures outages
+    less precisely"""
     most_journeys: int = Field(default=12000, ge=600)
     """how often a scenario may repeat a journey or a client that writes, at least 600. A scenario that needs more is
     inconclusive"""

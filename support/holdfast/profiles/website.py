@@ -26,6 +26,7 @@ from holdfast.profiles import sentences
 from holdfast.profiles.actions import Action, ActionPhrases
 from holdfast.profiles.background import Background
 from holdfast.profiles.external import Host
+from holdfast.profiles.rates import parse_rate
 from holdfast.profiles.section import Section
 from holdfast.profiles.values import KUBERNETES, REMOTE, VALIDATED_PLATFORM, NameOrEmpty, validate_secret_key
 
@@ -138,6 +139,9 @@ class Web(Section):
     """the actions that the shipped scenarios use as traffic, to test for lost writes and store failures"""
     client: str = ""
     """the one of the profile's `clients` that the shipped scenarios use in place of a journey"""
+    rate: str = ""
+    """how often to request the page or repeat the journey: "once a second", "30 times a minute", or "20 users", who
+    each act once a second. holdfast then keeps exactly that rate. By default, it adapts the rate to the website"""
     background: Background | None = None
     """its background jobs and their workers"""
     uses: list[str] = []
@@ -181,6 +185,13 @@ class Web(Section):
         if not is_valid:
             raise ValueError("write a host and, if need be, a port, such as https://www.example.org:8443")
         return url
+
+    @field_validator("rate", mode="before")
+    @classmethod
+    def _validate_rate(cls, rate: object) -> object:
+        if rate != "":
+            parse_rate(str(rate))
+        return rate
 
     @field_validator("from_outside", mode="before")
     @classmethod

@@ -20,6 +20,7 @@ from holdfast.facts.outages import (
 )
 from holdfast.report.labels import STABLE_TEXT_PARAMETER
 from holdfast.report.verdict import ScenarioResult, parse_result, promises_of_step, read_raw_results
+from holdfast.verdicts.evidence import excluded_failure_rate
 
 DOWNTIME = "Downtime"  # the label of an outage's line on the console and in the report
 
@@ -61,7 +62,10 @@ class FaultOutage:
         if outage.under_own_load:
             remarks.append("some failures came and went with holdfast's own load")
         if outage.in_a_row and self.result.status == "passed":
-            remarks.append(f"the last {outage.in_a_row} requests succeeded in a row, over {outage.held:.0f} s")
+            remarks.append(
+                f"the last {outage.in_a_row} requests succeeded in a row, over {outage.held:.0f} s, which rules out "
+                f"a lasting failure rate above {100 * excluded_failure_rate(outage.in_a_row):.2g} %"
+            )
         return remarks
 
 

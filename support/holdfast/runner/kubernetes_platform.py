@@ -87,7 +87,7 @@ class KubernetesPlatform(Platform):
         return f"the namespace {NAMESPACE}"
 
     @property
-    def hosts_this_process(self) -> bool:
+    def holdfast_runs_inside(self) -> bool:
         local_api_host = os.environ.get("KUBERNETES_SERVICE_HOST")
         server = urlsplit(self._cluster.server).hostname
         return bool(local_api_host) and server in (local_api_host, "kubernetes.default.svc")

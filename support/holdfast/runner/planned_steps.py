@@ -147,7 +147,5 @@ def _collect_evidence(world: World, plan: TrafficPlan, planned: PlannedStep) -> 
         if incident.is_ongoing and not world.things.find(SampleStart):
             incident.await_end()
         incident.settle(max((step.arguments.get("limit", 0.0) for step in later), default=0.0))
-    counting = [step for step in later if step.role is Role.REQUESTS]
-    if counting and planned.role is Role.DATA:
-        percent = counting[0].arguments.get("share", served.DEFAULT_ERROR_PERCENT)
-        served.collect_statistics(world, percent=float(percent))
+    if planned.role is Role.DATA and any(step.role is Role.REQUESTS for step in later):
+        served.collect_statistics(world)

@@ -30,6 +30,7 @@ _SAMPLES = {
     "text": "Welcome",
     "Duration": "30 seconds",
     "Percent": "1 %",
+    "Rate": "once a second",
     "Count": "2",
     "d": "2",  # behave's own type for a whole number
     "Somebody": "the customer",

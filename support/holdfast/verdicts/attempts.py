@@ -163,7 +163,8 @@ class Journal:
         self._lowest_rates: dict[str, float] = {}
         self._rates_after_ramp: dict[str, float] = {}
         self.slow_start = False
-        self.safe_concurrency = 0  # requests that the target serves in parallel; 0 unless the ramp lowered the rate
+        self._fixed_rate = False
+        self.concurrency_limit = 0  # requests that the target serves in parallel; 0 unless the ramp lowered the rate
         self.slow_phases: list[SlowPhase] = []
 
         self.throttled: list[Attempt] = []  # a 429 proves nothing, so these are kept apart from the attempts
@@ -247,9 +248,9 @@ class Journal:
     @property
     def is_slow(self) -> bool:
         """Whether the request rate is so low that collecting enough samples takes longer than the usual timeouts."""
-        if self.safe_concurrency:
+        if self.concurrency_limit:
             return True
-        return self.slow_start and min(self.planned_rates.values()) < MIN_THROTTLED_RATE
+        return (self.slow_start or self._fixed_rate) and min(self.planned_rates.values()) < MIN_THROTTLED_RATE
 
     def feed(self, lines: bytes) -> None:
         """Parse more JSON lines of the observer's request log, and add their events. The lines must be complete."""
@@ -279,6 +280,7 @@ class Journal:
             self.rates = self._planned_rates = self._lowest_rates = fields["rates"]
             self.unguarded = fields.get("unguarded", ())
             self.slow_start = fields.get("slow_start", False)
+            self._fixed_rate = fields.get("fixed_rate", False)
         elif event == "ramped":
             self._end_ramp(**fields)
         elif event == "paced":
@@ -331,7 +333,7 @@ class Journal:
         self._rates_after_ramp |= planned_rates
         self._planned_rates = self._planned_rates | planned_rates
         self._lowest_rates = self._lowest_rates | {probe: rates[probe] for probe in planned_rates}
-        self.safe_concurrency = concurrency or self.safe_concurrency
+        self.concurrency_limit = concurrency or self.concurrency_limit
         for probe, rate in planned_rates.items():
             attempts = self.attempts(probe)
             for attempt in attempts:

@@ -10,6 +10,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 from math import inf
 
+from holdfast.verdicts.evidence import MIN_BASELINE
 from holdfast.verdicts.history import CONSUMERS, Checker, PlaceVerdict, ReadBack
 from holdfast.verdicts.ledger import LedgerVerdict, WriteKey, format_examples, format_write_ids
 from holdfast.verdicts.verdict import MIN_SUCCESSES, Verdict
@@ -109,7 +110,7 @@ EXACTLY_ONCE: Sequence[Checker] = (NothingLost(), Unique())
 def run_checkers(
     read: ReadBack,
     checkers: Iterable[Checker] = EXACTLY_ONCE,
-    needed_before: int = MIN_SUCCESSES,
+    needed_before: int = MIN_BASELINE,
     needed_after: int = MIN_SUCCESSES,
 ) -> list[PlaceVerdict]:
     """Run consistency checks on the data read back from a store. Return (location, verdict) pairs, worst first.

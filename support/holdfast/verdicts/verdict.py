@@ -27,12 +27,13 @@ from holdfast.verdicts.downtime import (
     longest_gap,
     recovery_time_since,
 )
+from holdfast.verdicts.evidence import MIN_BASELINE
 from holdfast.verdicts.own_load import OVERLOAD_REMEDY, find_self_inflicted_failures
 from holdfast.verdicts.unobserved import UnobservedPeriod, describe_unobserved
 
 VerdictKind = Literal["kept", "broken", "inconclusive"]
 
-MIN_SUCCESSES = 200  # successes that a verdict needs, both before and after the fault
+MIN_SUCCESSES = 200  # in a row after a fault, unless the traffic is slow; see `TrafficSpec.fitted_to`
 # Limits for the 99th percentile of the observer's lateness.
 _PUNCTUAL_SLOTS = 0.5  # up to here, it has kept its schedule
 _MAX_LATE_SLOTS = 10  # beyond this, it did not generate the planned load
@@ -99,7 +100,7 @@ class Measurement:
     bounds_without_own_load: Downtime | None = None  # the bounds without those failures, if there are any
 
     def judge(self, limit: float, needed: int = MIN_SUCCESSES) -> Verdict:
-        """Judge the downtime against `limit` seconds. Passing takes `needed` successes before and after the fault.
+        """Judge the downtime against `limit` seconds. Passing takes `needed` successes after the last failure.
 
         If holdfast's own load may be why the limit was missed, the verdict is inconclusive rather than broken.
         """
@@ -180,9 +181,11 @@ def judge(bounds: Downtime, limit: float, evidence: MeasurementEvidence, needed:
     """Judge a downtime: "kept" if it is certainly within `limit` seconds, and "broken" if it is certainly longer.
 
     Otherwise, or if `evidence` shows a flawed measurement, the verdict is inconclusive. Passing also takes `needed`
-    successful requests both before and after the fault.
+    successful requests after the last failure.
     """
-    rejection = _reject_weak_evidence(evidence, needed) or _reject_late_observer(bounds, limit, evidence)
+    rejection = _reject_weak_evidence(evidence, min(needed, MIN_BASELINE)) or _reject_late_observer(
+        bounds, limit, evidence
+    )
     if rejection:
         return rejection
 
@@ -199,7 +202,8 @@ def judge(bounds: Downtime, limit: float, evidence: MeasurementEvidence, needed:
     if bounds.upper > limit:
         return Verdict("inconclusive", f"{summary}: the limit lies between the bounds")
     if evidence.confirmed_after < needed:
-        reason = f"only {evidence.confirmed_after} of the required {needed} requests succeeded after the fault"
+        event = "the last failure" if bounds.outages else "the fault"
+        reason = f"only {evidence.confirmed_after} of the required {needed} requests succeeded after {event}"
         return Verdict("inconclusive", reason, MeasurementFlaw.TOO_FEW_SUCCESSES)
     return Verdict("kept", summary)
 

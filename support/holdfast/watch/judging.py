@@ -12,6 +12,7 @@ from holdfast.base.english import without_markup
 from holdfast.base.errors import Broken, Unknown, explanation_of
 from holdfast.base.expect import expect
 from holdfast.base.explanation import Explanation
+from holdfast.base.waiting import Deadline
 from holdfast.checks import failed_requests, sample, served
 from holdfast.checks.web import read_back
 from holdfast.facts.outages import PublishedOutage, describe_outage, verdict_of_bounds
@@ -24,6 +25,7 @@ from holdfast.scenario.judging.outages import unreported_outages
 from holdfast.scenario.world import World
 from holdfast.stores.common import ledger, readers
 from holdfast.verdicts.attempts import Journal, measure_unobserved_time
+from holdfast.verdicts.evidence import requests_to_reach
 from holdfast.verdicts.unobserved import require_observed
 from holdfast.verdicts.verdict import describe_own_failures
 from holdfast.watch.change import ChangeResult
@@ -34,9 +36,17 @@ _TOLERATED_PAUSE_S = 2.0  # under any limit, because an hour on a busy node is r
 
 
 def end_traffic(world: World, within: float) -> None:
-    """Stop the traffic as soon as it has succeeded steadily for a while, or else after about `within` seconds."""
-    world.traffic.settle(incident_of(world).fault_started_at, within, lambda: True)
-    world.traffic.stop_all()
+    """Stop the traffic as soon as it has succeeded steadily for a while, or else after about `within` seconds.
+
+    The successes must include enough after the change to have reached each of the new instances.
+    """
+    traffic, deadline = world.traffic, Deadline(within)
+    began_at = incident_of(world).fault_started_at
+    ended_at = began_at + max(0.0, world.things.get(ChangeResult).seconds)
+    to_every_instance = min(traffic.specification.min_successes, requests_to_reach(traffic.specification.instances))
+    traffic.copy_with(min_successes=to_every_instance).settle(ended_at, within, lambda: True)
+    traffic.settle(began_at, deadline.left(), lambda: True)
+    traffic.stop_all()
 
 
 def assert_no_lost_writes(world: World) -> None:

@@ -1,21 +1,16 @@
 """A journey writes no more than `profile check` says, and a release needs few of its attempts."""
 
 from dataclasses import replace
-from types import SimpleNamespace
 
 import pytest
 from behave.parser import parse_feature
 
 from holdfast.base.errors import Unknown
-from holdfast.checks import sample
 from holdfast.checks.web import read_back
-from holdfast.checks.workloads.replacement import SampleStart
 from holdfast.journeys import repeated, write_estimates
 from holdfast.observer.plan import MAX_PROBE_RUN_S
 from holdfast.profiles import Profile
-from holdfast.scenario.traffic import Traffic
 from holdfast.scenario.traffic.spec import MIN_REQUESTS_IN_RELEASE
-from holdfast.verdicts.attempts import Attempt
 from support.tests.controls.control import fake
 from support.tests.explained import raises_explained
 from support.tests.journeys.lab import API, ORDERS, with_action_keys
@@ -96,24 +91,3 @@ def test_a_list_is_not_fetched_for_each_session(lab):
     before = len(lab.shop.request_lines("GET"))
     assert wrong(scenario.ledger()) == {}
     assert len(lab.shop.request_lines("GET")) - before == 2
-
-
-@pytest.mark.parametrize(
-    ("failed", "percent", "largest", "awaited"),
-    [
-        (0, 1, 3000, []),
-        (3, 1, 3000, []),
-        (5, 1, 3000, [500]),
-        (31, 1, 3000, []),
-        (5, 0, 3000, []),
-        (5, 1, 0, []),
-        (140, 50, 3000, [340]),
-    ],
-)
-def test_a_sample_grows_only_if_that_can_decide_the_verdict(monkeypatch, failed, percent, largest, awaited):
-    attempts = [Attempt("writes", n, n, n, n, "fail" if n < failed else "ok") for n in range(300)]
-    traffic, sample_sizes = Traffic(fake(attempts=lambda: attempts), "", "writes"), []
-    monkeypatch.setattr(Traffic, "largest_sample", lambda *_: largest)
-    monkeypatch.setattr(sample, "await_requests", lambda _, taken, **__: sample_sizes.append(taken.needed))
-    sample.enlarge(SimpleNamespace(traffic=traffic), SampleStart(0.0, 300, by_fault=True), percent)
-    assert sample_sizes == awaited

@@ -8,6 +8,7 @@ import threading
 import time
 from dataclasses import replace
 from http.server import BaseHTTPRequestHandler
+from types import SimpleNamespace
 
 import pytest
 
@@ -22,9 +23,10 @@ from holdfast.observer.agent.names import DnsCache
 from holdfast.observer.agent.pace import RateController
 from holdfast.observer.clients.http import HttpRequest
 from holdfast.observer.in_cluster import ClusterObserver
+from holdfast.observer.plan import MAX_PROBE_RUN_S, ProbePlan
 from holdfast.scenario import traffic
 from holdfast.scenario.traffic import traffic_guard
-from holdfast.verdicts.attempts import Attempt
+from holdfast.verdicts.attempts import Attempt, Journal
 from support.tests.checks.web.test_any_website import PROFILE, world_of
 from support.tests.checks.web.test_release_watched import Watched
 from support.tests.controls.customers import specified
@@ -157,7 +159,7 @@ def limited(tmp_path, monkeypatch):
 
 def look(world, needed):
     looking = world.installation.customers("looking at pages")
-    specified(looking, min_successes=needed, min_requests_in_release=needed, min_requests_in_effect=5)
+    specified(looking, min_successes=needed, min_requests_in_release=needed, min_requests_during_fault=5)
     traffic_guard.start_traffic(world, looking)
     return world.traffic
 
@@ -218,3 +220,31 @@ def test_old_journals_make_room_oldest_first(tmp_path, monkeypatch):
         os.utime(file, (time.time() - age, time.time() - age))
     runs.AgentRuns(tmp_path)._delete_old_journals()
     assert sorted(file.stem for file in tmp_path.iterdir()) == ["run-0", "run-1"]
+
+
+def after_a_slow_ramp(latency, *, dense):
+    """The requests a second that follow a ramp which has found a capacity of two a second."""
+    pace, now = RateController(50), 0.0
+    pace.start_after(SimpleNamespace(factor=0.8 / 50, concurrency=1), now)
+    pace.set_max_rate(300, now, dense=False)
+    for _ in range(100):
+        now += 1
+        pace.record_response(PAGE, now, now + latency)
+    pace.set_max_rate(300, now, dense=dense)
+    return 0.8 * (1 + pace.extra_factor)
+
+
+@pytest.mark.parametrize(
+    ("latency", "dense", "rate"), [(0.5, False, 1.4), (0.5, True, 0.8), (0.05, False, 14), (0.05, True, 8)]
+)
+def test_a_slow_moment_during_the_ramp_does_not_fix_the_rate(latency, dense, rate):
+    assert after_a_slow_ramp(latency, dense=dense) == pytest.approx(rate)
+
+
+def test_a_low_fixed_rate_gets_the_time_for_its_sample():
+    body = ProbePlan([], MAX_PROBE_RUN_S, yields=True, fixed_rate=True).body("run")
+    assert (body["yields"], body["slow_start"]) == (False, False)
+    assert body["longest_s"] > MAX_PROBE_RUN_S
+    journal = Journal()
+    journal.feed(b'{"event": "begin", "at": 0, "rates": {"page": 0.5}, "fixed_rate": true}')
+    assert journal.is_slow

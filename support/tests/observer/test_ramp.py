@@ -58,7 +58,7 @@ def test_the_ramp_stops_growing_when_parallel_requests_fail():
 
     journal = simulate(one_at_a_time, 20, 10, slow_start=True)
     assert sum(not attempt.ok for attempt in journal.attempts()) == 2
-    assert journal.safe_concurrency == 1
+    assert journal.concurrency_limit == 1
 
 
 @pytest.mark.parametrize("fault", [0.7, FAULT])

@@ -25,6 +25,7 @@ class Run:
     def __init__(self, attempts: list[Attempt]) -> None:
         self.given = attempts
         self.journal = Journal()
+        self.journal.rates = {SALES: 1 / SLOT}
 
     def wait_confirmed(self, count: int, probe: str, within: float, **_: object) -> int:
         return count

@@ -33,6 +33,7 @@ _TYPES = {
     "Duration": ("duration", "A length of time."),
     "Count": ("number", "A count or an HTTP status code."),
     "Percent": ("percentage", "A share of requests, packets or resources."),
+    "Rate": ("rate", "How often customers act."),
     "Somebody": ("person", "Who acts. Each person has a session of their own."),
     "SiteAction": ("action", "One of the [actions](../journeys.md) of a website in your profile."),
     "Part": ("part", "A workload or a store of your profile, by its name or by a word such as `database`."),

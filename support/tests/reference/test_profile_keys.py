@@ -21,7 +21,7 @@ from support.tests.reference.profile_keys import TOP_LEVEL, Place
 PLACES = [TOP_LEVEL, *TOP_LEVEL.descendants()]
 # For every key, one of these values is valid.
 VALUES: tuple[Any, ...] = (
-    *("a", "a/b", "/a", "a:b", "Rollout/a", "1Gi", "5s", "HEAD", "1", "https://a.example"),
+    *("a", "a/b", "/a", "a:b", "Rollout/a", "1Gi", "5s", "HEAD", "1", "https://a.example", "2 users"),
     *(2, 204, 700, True, False, ["a"], {"a": "b"}),
     {"at_least": 2},
     {"name": "a", "min": 1, "max": 2, "cpu_percent": 50},

@@ -19,6 +19,7 @@ class Site:
     def __init__(self, tls: ssl.SSLContext | None = None) -> None:
         self.notes: dict[str, bytes] = {}
         self.requests: list[tuple[str, str]] = []  # the path and the Authorization header of each page request
+        self.requested_at: list[float] = []
         self.tls, self.port = tls, 0
         self.release: threading.Thread | None = None
         self.start()
@@ -70,6 +71,7 @@ class _Handler(BaseHTTPRequestHandler):
             self._answer(200 if note else 404, note or b"")
         else:
             site.requests.append((self.path, self.headers.get("Authorization", "")))
+            site.requested_at.append(time.monotonic())
             # Like many error pages, this one quotes the request.
             self._answer(500 if path == "/broken" else 200, f"{self.path} {self.headers['Authorization']}".encode())
 

@@ -77,3 +77,25 @@ def test_the_command_step_measures_a_release(team, site):
     assert code == ExitCode.OK, output
     assert "1 scenario passed" in output
     assert site.release
+
+
+@pytest.mark.parametrize(
+    ("key", "step"),
+    [({"rate": "2 users"}, ""), ({"rate": "50 users"}, "Given the website is used twice a second\n    ")],
+    ids=["in the profile", "in a step"],
+)
+def test_a_rate_that_the_team_has_set_is_all_that_is_sent(team, site, key, step):
+    commands = {"deploy": [team.release(site, 0)]}
+    team.profile(promises=["web"], web={"notes": {"url": site.url, **key}}, commands=commands)
+    team.write("features/release.feature", RELEASE.replace("Given", f"{step}Given"))
+    code, output = team.test("features/release.feature")
+    assert code == ExitCode.OK, output
+    scheduled = site.requested_at[-20:]
+    assert scheduled[-1] - scheduled[0] == pytest.approx(19 / 2, abs=1.5)
+
+
+def test_a_rate_above_the_profiles_ceiling_is_refused(team, site):
+    team.profile(promises=["web"], web={"notes": {"url": site.url, "rate": "20 users"}}, most_per_second=5)
+    code, output = team.watch("--", "touch", "ran")
+    assert code == ExitCode.COMMAND_NOT_RUN, output
+    assert 'The rate "20 users" is more than the 5 requests a second' in output

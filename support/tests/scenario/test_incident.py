@@ -126,8 +126,8 @@ def test_added_latency_is_measured_against_the_latency_before_the_fault(longer: 
     incident = happened(Incident(NO_WORLD, customers(slow), None))
     incident.world = fake(things=fake(get=lambda _: fake(active_injections=[])))  # the failure is over
     assert served.latency_grew_by(0.45, 0.75).matches(served.measure_median_latencies(incident)) is kept
-    few = happened(Incident(incident.world, customers(slow[200:]), None))
-    with raises_explained(Unknown, headline="too few.* 101 succeeded before"):
+    few = happened(Incident(incident.world, customers(slow[297:]), None))
+    with raises_explained(Unknown, headline="too few.* 4 succeeded before"):
         served.measure_median_latencies(few)
 
 

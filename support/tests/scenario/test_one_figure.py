@@ -122,9 +122,10 @@ def test_a_time_from_a_later_moment_has_its_own_limit_beside_the_whole_outage(re
     [
         (attempts("proxy", 25), "kept", None),
         (attempts("proxy", 44), "broken", None),
-        (slow(attempts("proxy"), FAULT, 44), "inconclusive", None),
+        (slow(attempts("proxy"), FAULT, 44), "broken", None),
+        (slow(attempts("proxy"), FAULT, 30.05), "inconclusive", None),
         (failed_early(attempts("proxy", 1)), "inconclusive", MeasurementFlaw.DISTORTED),
-        (attempts("proxy", 1)[200:], "inconclusive", MeasurementFlaw.TOO_FEW_SUCCESSES),
+        (attempts("proxy", 1)[297:], "inconclusive", MeasurementFlaw.TOO_FEW_SUCCESSES),
     ],
 )
 def test_the_worst_endpoint_decides_and_is_named(report, other, kind, flaw):
@@ -146,7 +147,7 @@ def test_an_endpoint_over_the_limit_breaks_the_promise_even_if_another_was_not_m
 @pytest.mark.parametrize("how", ["failed before", "too few", "found faulty afterwards"])
 def test_an_invalid_measurement_is_never_shown(report, how):
     sales = attempts(SALES, 44)
-    incident = crash({"failed before": failed_early(sales), "too few": sales[200:]}.get(how, sales))
+    incident = crash({"failed before": failed_early(sales), "too few": sales[297:]}.get(how, sales))
     incident.judge(30)
     incident.traffic.step_results.invalid = how == "found faulty afterwards"
     told = report(incident)

@@ -73,6 +73,7 @@ def test_the_wait_for_a_replica_does_not_count_as_client_latency(
 def test_no_fault_begins_while_writes_keep_failing(last: AttemptOutcome) -> None:
     made = [*attempts(300), *attempts(5, last, 300)]
     run = SimpleNamespace(journal=Journal(), attempts=lambda _: made, wait_confirmed=lambda *_, **__: None)
+    run.journal.rates = {made[0].probe: 10.0}
     writers = specified(Writers(run, "ledger", made[0].probe), max_rate=0)
     with pytest.raises(Unknown, match="most_per_second") if last == "fail" else nullcontext():
         writers.warm_up(0.1)

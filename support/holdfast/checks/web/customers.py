@@ -98,6 +98,7 @@ def repeat_actions(world: World, who: str, text: str, table: Any = None) -> None
     script = add_actions(customer.script(repeated=True), actions, rows, customer.name)
     if not guard_of(world).has_injected:
         repeated.require_space_for_writes(customer, script)
+    customer.system.rate_of_step = world.installation.rate_of_step
     start_at_rate = partial(repeated.start, customer, script, text)
     traffic = outside.start_with_outside_traffic(customer.system, start_at_rate, customer.system.pace(repeated.RATE))
     traffic_guard.start_traffic(world, traffic)

@@ -6,6 +6,7 @@ import contextlib
 import os
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, replace
+from functools import partial
 from typing import Any
 from urllib.parse import urlsplit
 
@@ -57,8 +58,12 @@ class _HostClient:
 def start_with_outside_traffic(system: Installation, begin: Callable[[float], Traffic], rate: float) -> Traffic:
     """Start traffic by calling `begin(rate)`. If the profile sets `from_outside`, add requests from this machine.
 
-    Raise Unknown if this machine cannot get the page.
+    A rate that the team has set replaces `rate`. Raise Unknown if this machine cannot get the page.
     """
+    fixed_rate = system.fixed_rate
+    rate = fixed_rate or rate
+    if fixed_rate:
+        begin = partial(_begin_without_extra_requests, begin)
     if not _should_request_from_outside(system):
         traffic = begin(rate)
         _attach_caveat(system)
@@ -67,9 +72,10 @@ def start_with_outside_traffic(system: Installation, begin: Callable[[float], Tr
     network = HostNetwork(system.platform.ping)
     system.clean_up("end the observer on this machine", agent.close)
     system.clean_up("stop watching the network of this machine", network.close)
-    shares_rate_limit = 2 * rate > system.profile.most_per_second
+    rate_limit = fixed_rate or system.profile.most_per_second
+    shares_rate_limit = 2 * rate > rate_limit
     if shares_rate_limit:
-        rate = system.profile.most_per_second / 2
+        rate = rate_limit / 2
     probe = _page_probe(system, agent, rate)
     traffic = begin(rate)
     timeout_s = traffic.specification.response_timeout_s
@@ -77,13 +83,20 @@ def start_with_outside_traffic(system: Installation, begin: Callable[[float], Tr
         probe, sending_s=traffic.specification.sending_s, within=max(probe.within, timeout_s), connect_s=timeout_s
     )
     try:
-        traffic.run = add_host_probes(traffic.run, agent, ProbePlan([probe], MAX_PROBE_RUN_S, yields=True), network)
+        plan = ProbePlan([probe], MAX_PROBE_RUN_S, yields=True, fixed_rate=bool(fixed_rate))
+        traffic.run = add_host_probes(traffic.run, agent, plan, network)
     except BaseException:  # no clean-up knows of that run yet
         with contextlib.suppress(ObserverError, Unknown):
             traffic.run.stop(0.0)
         raise
     traffic.running_probes.main_run = traffic.run
     _add_outside_group(traffic, system.platform.noun, shares_rate_limit=shares_rate_limit)
+    return traffic
+
+
+def _begin_without_extra_requests(begin: Callable[[float], Traffic], rate: float) -> Traffic:
+    traffic = begin(rate)
+    traffic.specification = replace(traffic.specification, max_rate=0.0)
     return traffic
 
 
@@ -156,7 +169,7 @@ def _should_request_from_outside(system: Installation) -> bool:
 
     Requests from a pod of the same cluster, as with --in-cluster, would bypass the same load balancers.
     """
-    return bool(system.profile.site.from_outside) and not system.platform.hosts_this_process
+    return bool(system.profile.site.from_outside) and not system.platform.holdfast_runs_inside
 
 
 def _page_probe(system: Installation, agent: HostAgent, rate: float) -> HttpProbe:

@@ -24,6 +24,7 @@ from holdfast.scenario.traffic import Traffic
 from holdfast.scenario.world import World
 from holdfast.verdicts.attempts import Attempt
 from holdfast.verdicts.checkers import EXACTLY_ONCE, run_checkers
+from holdfast.verdicts.evidence import MIN_BASELINE
 from holdfast.verdicts.history import ReadBack
 from holdfast.verdicts.ledger import LedgerVerdict, compare_writes, format_write_id
 from holdfast.verdicts.unobserved import require_observed
@@ -140,10 +141,10 @@ def _compare(incident: Incident | _FaultWithoutIncident) -> LedgerVerdict:
 
 
 def has_every_write_once(needed: int = MIN_SUCCESSES) -> ComplaintMatcher[LedgerVerdict]:
-    """Match if every acknowledged write exists exactly once. Raise Unknown if fewer than `needed` were confirmed."""
+    """Match if every acknowledged write exists exactly once. Passing takes `needed` of them after the fault."""
 
     def complaints(read_back: LedgerVerdict) -> list[str]:
-        _, verdict = run_checkers(ReadBack([read_back]), EXACTLY_ONCE, needed, needed)[0]
+        _, verdict = run_checkers(ReadBack([read_back]), EXACTLY_ONCE, min(needed, MIN_BASELINE), needed)[0]
         if verdict.kept:
             return []
         if verdict.kind != "broken":

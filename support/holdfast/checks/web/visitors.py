@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, replace
 from functools import partial
+from math import inf
 from typing import Any
 
 from holdfast.base.english import the
@@ -21,10 +22,12 @@ from holdfast.journeys.customer import describe_website
 from holdfast.observer.agent.failure import NetworkFailure
 from holdfast.observer.agent_client import http_answer
 from holdfast.observer.plan import MAX_PROBE_RUN_S, HttpProbe, ProbePlan, Spec
+from holdfast.profiles.rates import parse_rate
 from holdfast.scenario.guards.safety import require_free_space_in_stores
 from holdfast.scenario.platform.installation import RESPONSE_TIMEOUT_S
 from holdfast.scenario.traffic import THROUGH, Traffic
 from holdfast.scenario.traffic.spec import TrafficSpec
+from holdfast.scenario.world import World
 
 PAGE_PROBE = "looks"
 PATIENT = "patiently using the website"
@@ -53,8 +56,9 @@ class PageTraffic(Traffic):
         """Start an extra probe that requests the page through each of these ingress addresses."""
         assert self.system is not None
         scheme = self.system.website.base.partition(":")[0]
+        rate = min(_INGRESS_RATE, self.system.fixed_rate or inf)
         probes = [
-            _page_probe(self.system, f"{THROUGH}-{name}", _INGRESS_RATE, f"{scheme}://{address}")
+            _page_probe(self.system, f"{THROUGH}-{name}", rate, f"{scheme}://{address}")
             for name, address in ingresses.items()
         ]
         if probes:
@@ -120,7 +124,8 @@ def _start_page_requests(
     page = _page_probe(system, PAGE_PROBE, rate)
     page = replace(page, sending_s=sending_s, within=max(page.within, timeout_s), connect_s=timeout_s)
     backends = _other_backend_probes(system, page)
-    run = system.observer.start(ProbePlan([page, *backends.values()], MAX_PROBE_RUN_S, yields=True))
+    plan = ProbePlan([page, *backends.values()], MAX_PROBE_RUN_S, yields=True, fixed_rate=bool(system.fixed_rate))
+    run = system.observer.start(plan)
 
     titles = {PAGE_PROBE: "looks at pages"}
     groups = {PAGE_PROBE: system.profile.site.page} if backends else {}
@@ -134,7 +139,7 @@ def _start_page_requests(
         dense_during_fault=True,
         response_timeout_s=timeout_s,
         sending_s=sending_s,
-        min_requests_in_effect=_MIN_REQUESTS_DURING_FAULT,
+        min_requests_during_fault=_MIN_REQUESTS_DURING_FAULT,
         target=describe_website(system),
         titles=titles,
     )
@@ -186,6 +191,19 @@ TRAFFIC_KINDS: Mapping[str, tuple[Callable[[SiteInstallation, float], Traffic], 
     PATIENT: (_start_patient_traffic, 5.0),
 }
 JOURNEY_KINDS = ("writing", "using the website", PATIENT)  # the kinds that repeat the profile's journey
+
+
+def set_rate(world: World, rate: str) -> None:
+    """Fix the rate of the website's traffic for this scenario. Raise Unknown if it is too late for that, or too low."""
+    if not isinstance(world.installation, SiteInstallation):
+        raise Unknown("this system's own steps choose their rates: remove this step, or set `most_per_second`")
+    if world.find_traffic():
+        raise Unknown("the traffic has already begun: move this step before the one that starts it")
+    try:
+        parse_rate(rate)
+    except ValueError as error:
+        raise Unknown(str(error)) from error
+    world.installation.rate_of_step = rate
 
 
 def start_website_traffic(system: SiteInstallation, traffic_kind: str) -> Traffic:

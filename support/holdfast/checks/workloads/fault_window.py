@@ -61,7 +61,7 @@ def measure_window(traffic: Traffic, attempts: Sequence[Attempt], since: float, 
     rates = [rate for name, rate in traffic.run.journal.lowest_rates.items() if name in probe_names]
     planned_pause = 1 / max(rates, default=inf)
     unobserved_s = sum(pause for pause in pauses if pause > planned_pause + _MAX_PAUSE_S)
-    needed = traffic.specification.min_requests_in_effect
+    needed = traffic.specification.min_requests_during_fault
     rows = [
         ("in effect for", f"{until - since:.1f} s"),
         ("requests meanwhile", f"{len(starts)}, of {needed} that are needed"),

@@ -71,7 +71,8 @@ def change_is_made(context: Any) -> None:
     change = world.things.get(CoordinatedChange)
     limits = change.settings.limits[target_of_feature(context.feature).profile]
     # A higher rate would load a live system, and one scenario's burst would show in the latency of the others.
-    world.traffic.specification = replace(world.traffic.specification, max_rate=0.0)
+    # A release replaces instances, so its sample has to reach those, and not each connection of a pool.
+    world.traffic.specification = replace(world.traffic.specification, max_rate=0.0, pool_size=1)
     with activity("warming up"):
         guard_of(world).warm_up()
         change.await_other_traffic()

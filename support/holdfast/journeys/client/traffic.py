@@ -44,7 +44,7 @@ _MIN_TIMEOUT_FACTOR = 2  # with less headroom, healthy runs would time out
 _KILL_S = 0.25  # from the timeout until the run's place is free again
 _USUAL_AT_ONCE = 1.3  # on average, while the service is healthy; the slow start lowers it if that is too much
 _MIN_SAMPLE = 5
-_RELEASE_S, _LONGEST_SAMPLE_S = 30.0, 300.0  # the periods that a journey's samples cover
+_RELEASE_S = 30.0  # the period that a journey's sample covers
 
 
 @dataclass(slots=True)
@@ -69,11 +69,6 @@ class ClientTraffic(Traffic):
     def ids_of(self, names: Sequence[str]) -> str:
         """Translate ledger names, such as client-000042, into a comma-separated list of their ids."""
         return ", ".join(probe.id_of(self.ledger, int(name.rpartition("-")[2])) for name in names)
-
-    def largest_sample(self, made: int) -> int:
-        """Return how many runs fit into the time for which an error rate is measured at most."""
-        del made
-        return ceil(_LONGEST_SAMPLE_S * self.run.journal.planned_rates[_PROBE])
 
     def sent_writes(self) -> dict[str, bool]:
         """Return the id of each run that may have written, with whether it succeeded."""
@@ -124,7 +119,13 @@ def start(system: Installation, name: str, rate: float = 0.0, min_timeout_s: flo
     records.calibrate(record_id)
     timeout_s = max(min_timeout_s, client.timeout_s or max(_MIN_TIMEOUT_S, _TIMEOUT_FACTOR * usual_s))
     # The cap must never delay a run, or the end of an outage in which all runs hang would be seen late.
-    rate = min(rate or system.pace(_MAX_RATE), _USUAL_AT_ONCE / usual_s, client.at_once / (timeout_s + _KILL_S))
+    highest_rate = client.at_once / (timeout_s + _KILL_S)
+    # Only a website's client is given a `rate`, which may be a share of the fixed one.
+    fixed_rate = min(system.fixed_rate, rate or inf) if rate or system.rate_of_step else 0.0
+    if fixed_rate > highest_rate:
+        headline = f"{commands.title.capitalize()} can run at most {60 * highest_rate:.0f} times a minute."
+        raise Unknown(Explanation(headline, remedies=["Lower the rate, or raise the client's `at_once`."]))
+    rate = fixed_rate or min(rate or system.pace(_MAX_RATE), _USUAL_AT_ONCE / usual_s, highest_rate)
 
     settings = {"command": client.run, "writes": not client.read_only, "at_once": client.at_once}
     settings |= {"within": timeout_s, "usual_s": usual_s, **commands.launcher_settings}
@@ -132,6 +133,7 @@ def start(system: Installation, name: str, rate: float = 0.0, min_timeout_s: flo
         [StoreProbe(probe.__name__, _PROBE, rate, commands.prefix, settings)],
         MAX_PROBE_RUN_S,
         yields=True,
+        fixed_rate=bool(fixed_rate),
         most=0 if client.read_only else system.profile.most_journeys,
         limits=WriterLimits(connections=client.at_once),
     )
@@ -181,7 +183,7 @@ def _specification(title: str, rate: float, timeout_s: float) -> TrafficSpec:
         min_writes=sample,
         min_requests_since_fault=sample,
         min_requests_in_release=max(2 * _MIN_SAMPLE, ceil(_RELEASE_S * rate)),
-        min_requests_in_effect=max(1, int(rate)),
+        min_requests_during_fault=max(1, int(rate)),
         target=title,
         titles={_PROBE: f"runs of {title}"},
     )

@@ -35,7 +35,7 @@ needs:
   workloads.autoscaler:
     [autoscaler, number of pods, a rush, the rush, enough pods, one pod too few, one pod too many]
   workloads.reaches: [try to reach, every attempt is blocked]
-  web: [customer, customers, requests to the other pods, hanging pod, DNS, the page, the response status]
+  web: [customer, customers, requests to the other pods, hanging pod, DNS, the page, the response status, website is used]
   workloads:
     [a new version, a version, the current version, the deployment, the release, two pods, the second pod,
      every pod uses]

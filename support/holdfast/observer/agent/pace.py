@@ -8,7 +8,7 @@ rate. In "dense" mode, used during a fault, extra attempts continue despite fail
 from __future__ import annotations
 
 import random
-from collections import defaultdict
+from collections import defaultdict, deque
 from math import ceil, inf
 from statistics import median
 
@@ -18,6 +18,7 @@ MIN_THROTTLED_RATE = 5.0  # attempts per second to which HTTP 429 lowers the rat
 MAX_JITTER = 0.75  # maximum jitter, as a share of the mean interval
 FEWEST_CONNECTIONS_FOR_EXTRAS = 10  # extra writes keep several connections open
 _STAGE_S, _STAGE_RESPONSES = 0.25, 5  # both are needed before the factor changes again
+_CAPACITY_SAMPLES = 5  # the slowest of so many steady responses shows the capacity that a target has now
 _MIN_SAMPLES = 3  # for a median latency
 _OVERLOAD_RATIO, _NOISE_S = 2.0, 0.003  # overload: the median latency exceeds the best by this ratio, plus noise
 _DENSE_OVERLOAD_RATIO, _DENSE_NOISE_S = 4.0, 0.02  # more tolerant, because a fault slows every response
@@ -45,7 +46,8 @@ class RateController:
         self.concurrency = inf  # requests that the target serves in parallel, if the ramp has met its limit
         self._requested = 0.0  # attempts per second, by the last call of `set_max_rate`
         self._factor = self._proven = self._max_factor = 1.0
-        self._ceiling = inf  # set by the ramp or by an error under extra attempts, for the rest of the run
+        self._ceiling = inf  # set by an error under extra attempts, for the rest of the run
+        self._steady_latencies: deque[float] = deque(maxlen=_CAPACITY_SAMPLES)
         self._throttle_limit = inf  # set by a 429
         self._raise_at, self._raise_s, self._raised = inf, _UNTHROTTLED_S, False
         self._changed_at = -inf  # attempts that were planned earlier ran at another rate
@@ -74,9 +76,22 @@ class RateController:
 
         For example, 0 means none, and 2 means that the total traffic is three times the planned rate.
         """
-        if self.dense and self.concurrency < inf:  # a slow target has nothing to spare during a fault
-            return 0.0
-        return max(0.0, min(self._factor, self._ceiling, self._throttle_limit, self.cap) - 1)
+        return max(0.0, min(self._factor, self._ceiling, self._capacity_limit, self._throttle_limit, self.cap) - 1)
+
+    @property
+    def _capacity_limit(self) -> float:
+        """The highest factor for a target that the ramp found to be slow, and infinity for any other.
+
+        The ramp may have met a slow moment. A target that now responds in 50 ms can take 20 requests a second.
+        """
+        if self.concurrency == inf:
+            return inf
+        capacity = 1 / STEADY_SHARE
+        if len(self._steady_latencies) == _CAPACITY_SAMPLES:
+            shown = 1 / (self._planned_rate * max(*self._steady_latencies, _NOISE_S))
+            if shown >= _UP * capacity:  # less may be noise
+                capacity = shown
+        return capacity * (STEADY_SHARE if self.dense else PEAK_SHARE)  # a fault may take half of the capacity
 
     def set_max_rate(self, max_rate: float, now: float, *, dense: bool) -> None:
         """Let the request rate grow up to `max_rate` per second, starting at the highest rate that has worked so far.
@@ -97,7 +112,7 @@ class RateController:
         if ramp.factor < 1:
             self._planned_rate *= ramp.factor
             self._throttle_limit /= ramp.factor
-            self._ceiling, self.concurrency = PEAK_SHARE / STEADY_SHARE, ramp.concurrency
+            self.concurrency = ramp.concurrency
         self.set_max_rate(self._requested, now, dense=self.dense)
 
     def may_start_extra(self, probe: str, rate: float, in_flight: int, seconds_since_last: float) -> bool:
@@ -137,7 +152,7 @@ class RateController:
         """
         if self.dense:
             if now - planned < _TIMED_OUT_S:
-                self.record_response(series, planned, now)
+                self._adjust_to_latency(series, planned, now)
         elif planned >= self._changed_at and self.extra_factor:
             self._ceiling = max(1.0, (1 + self.extra_factor) / _UP)
             self._set_factor(self._factor, now)
@@ -148,6 +163,12 @@ class RateController:
         `series` is (probe name, whether it was an extra request). Latency counts from the scheduled time `planned`, so
         an observer that falls behind also lowers the rate.
         """
+        _, is_extra = series
+        if not is_extra:
+            self._steady_latencies.append(now - planned)
+        self._adjust_to_latency(series, planned, now)
+
+    def _adjust_to_latency(self, series: Series, planned: float, now: float) -> None:
         if planned < self._changed_at:
             return
         self._latencies[series].append(now - planned)
@@ -171,6 +192,8 @@ class RateController:
 
     def _set_factor(self, factor: float, now: float) -> None:
         """Set the rate multiplier, clamped to all limits, and start collecting latencies afresh."""
-        self._factor = max(1.0, min(factor, self._max_factor, self._ceiling, self._throttle_limit))
+        self._factor = max(
+            1.0, min(factor, self._max_factor, self._ceiling, self._capacity_limit, self._throttle_limit)
+        )
         self._changed_at = now
         self._latencies.clear()

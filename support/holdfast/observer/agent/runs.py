@@ -70,6 +70,7 @@ class AgentRun:
         self._planned_rates = {probe.name: probe.rate for probe in self._probes}
         self._pace = RateController(sum(self._planned_rates.values()))
         self._slow_start = bool(plan.get("slow_start"))
+        self._fixed_rate = bool(plan.get("fixed_rate"))
         self._ramp = _ramp_for(plan, self._planned_rates)
         self._connections: float = plan.get("connections") or inf
         self._ends_at, self._latest_end = inf, now() + float(plan.get("longest_s", 0.0))
@@ -209,7 +210,7 @@ class AgentRun:
         begin = now()
         self._ends_at = begin + self._seconds
         details = {"rates": self._rates(), "unguarded": self._unguarded, "slow_start": self._slow_start}
-        self._journal.write("begin", at=begin, deadline=self._ends_at, **details)
+        self._journal.write("begin", at=begin, deadline=self._ends_at, fixed_rate=self._fixed_rate, **details)
         try:
             braked, _ = await asyncio.gather(self._monitor_target(), self._send_traffic(begin))
             if self._attempts:

@@ -10,6 +10,7 @@ from typing import Any, ClassVar, Self, TypeVar, cast
 from urllib.parse import urlencode, urlsplit
 
 from holdfast.base.errors import Unknown
+from holdfast.base.explanation import Explanation
 from holdfast.base.hosts import bracket_ipv6, with_port
 from holdfast.base.waiting import Deadline
 from holdfast.facts.redaction import REDACTOR
@@ -30,6 +31,7 @@ from holdfast.observer.placement import CONTROL_PLANE
 from holdfast.platforms.base import Platform
 from holdfast.platforms.instances import InstanceReader
 from holdfast.profiles import model
+from holdfast.profiles.rates import parse_rate
 from holdfast.profiles.stores import CACHE, DATABASE
 from holdfast.profiles.subject import narrow_profile
 from holdfast.scenario.cleanup.left_data import ScenarioLeftovers
@@ -74,6 +76,7 @@ class Installation:
         self.left_data = ScenarioLeftovers(world)
         # Maps a noun such as "database" to the store that a step has named.
         self.store_names_by_noun: dict[str, str] = {}
+        self.rate_of_step = ""  # the rate of the website's traffic, if a step has set one
         self._suite = suite
         self._observer = suite.observer
 
@@ -290,6 +293,21 @@ class Installation:
     def pace(self, usual: float) -> float:
         """Scale the default request rate `usual` by this run's settings, and cap it at the profile's maximum."""
         return self.cap_rate(self._suite.settings.scale_rate(usual))
+
+    @property
+    def fixed_rate(self) -> float:
+        """The requests per second that a step or the profile has set for the website, or 0 if holdfast chooses.
+
+        Raises Unknown if the profile does not allow that many.
+        """
+        text = self.rate_of_step or self.profile.site.rate
+        if not text:
+            return 0.0
+        rate, most = parse_rate(text), self.profile.most_per_second
+        if rate > most:
+            headline = f'The rate "{text}" is more than the {most:g} requests a second that the profile allows.'
+            raise Unknown(Explanation(headline, remedies=["Lower the rate, or raise `most_per_second`."]))
+        return rate
 
     def cap_rate(self, rate: float) -> float:
         """Limit a request rate to what the profile allows."""

@@ -251,14 +251,6 @@ class Traffic:
         The default returns at once. Override it if only some of the traffic's writes can be read back.
         """
 
-    def largest_sample(self, made: int) -> int:
-        """Return the maximum number of requests to send when more are needed to measure an error rate.
-
-        `made` is the number sent so far. The default is 0, which means that no more are sent.
-        """
-        del made
-        return 0
-
     def probe_ingress_nodes(self, ingresses: Mapping[str, str]) -> None:
         """Start a probe through each of these ingress nodes, given as name -> address. Raise Unknown if unsupported."""
         raise Unknown(f"this traffic cannot be sent through specific ingress nodes: {', '.join(ingresses)}")

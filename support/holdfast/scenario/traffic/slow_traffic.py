@@ -1,4 +1,4 @@
-"""Adapts the waits of a scenario to slow traffic, which needs more time for the same number of requests."""
+"""Extends the waits of a scenario while slow traffic makes progress, and describes its rate."""
 
 from __future__ import annotations
 
@@ -8,8 +8,6 @@ from holdfast.observer.agent.pace import MIN_THROTTLED_RATE
 from holdfast.verdicts.attempts import Journal, latest_streak
 from holdfast.verdicts.own_load import OVERLOAD_REMEDY
 
-_SHORTEST_WINDOW_S = 2.0  # a fault counts as in effect for at least this long
-_FEWEST_IN_WINDOW = 2
 _LONGEST_STREAK = 1000  # no verdict needs more successes in a row
 
 
@@ -35,17 +33,6 @@ class StreakProgress:
         return previous < length <= self._first_length + _LONGEST_STREAK
 
 
-def requests_needed_in_window(journal: Journal, usual: int) -> int:
-    """Return the minimum number of requests during a fault for a valid measurement. Normally that is `usual`.
-
-    Slow traffic needs fewer, because only so many requests fit into the fault's duration.
-    """
-    if not journal.is_slow:
-        return usual
-    at_this_rate = int(_SHORTEST_WINDOW_S * sum(journal.planned_rates.values()))
-    return min(usual, max(_FEWEST_IN_WINDOW, at_this_rate))
-
-
 def describe_slowdown(journal: Journal, target: str) -> list[str]:
     """Describe how a rate limit or an overload has slowed the traffic, with the remedy. Empty if neither has."""
     if count := len(journal.throttled):
@@ -67,9 +54,9 @@ def describe_slowdown(journal: Journal, target: str) -> list[str]:
 def describe_low_rate(journal: Journal, probe: str, target: str) -> str:
     """Return a note for the report if the request rate was low enough to miss an outage, or else an empty string."""
     rate = journal.planned_rates.get(probe)
-    if not rate or not (journal.safe_concurrency or rate < 1):
+    if not rate or not (journal.concurrency_limit or rate < 1):
         return ""
-    reason = ", because the target had no capacity for more" if journal.safe_concurrency else ""
+    reason = ", because the target had no capacity for more" if journal.concurrency_limit else ""
     return (
         f"holdfast's steady traffic to {target} ran at {rate:.2g} requests per second{reason}. "
         "An outage between two requests may have been missed."

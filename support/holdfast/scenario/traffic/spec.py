@@ -3,12 +3,23 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
+from math import ceil
+from typing import Self
 
+from holdfast.verdicts.attempts import Journal
+from holdfast.verdicts.evidence import MIN_BASELINE, requests_to_reach
 from holdfast.verdicts.verdict import MIN_SUCCESSES
 
-# The sample during a release that most catalogues promise, in requests. Slower traffic takes longer to collect it.
-MIN_REQUESTS_IN_RELEASE = 3000
+MIN_REQUESTS_IN_RELEASE = 3000  # a minute of page requests
+UNKNOWN_INSTANCES = 4  # assumed if the profile names no workload
+
+# A sample needs no more requests than the traffic sends in these times, except to reach every instance and connection.
+_RECOVERY_S = 20.0
+_SINCE_FAULT_S = 15.0
+_RELEASE_S = 60.0
+_DURING_FAULT_S = 2.0
+_FEWEST_DURING_FAULT = 2
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -31,12 +42,14 @@ class TrafficSpec:
     response_timeout_s: float = 0.0  # 0 if it is not known
     sending_s: float = 0.0  # how long a steady request takes to send, as on a slow connection
 
-    # Sample sizes. With fewer, a result is inconclusive.
-    min_successes: int = MIN_SUCCESSES  # both before and after a fault
-    min_writes: int = MIN_SUCCESSES  # both before and after a fault, for traffic in which only some attempts write
+    # Sample sizes. With fewer, a result is inconclusive. The warm-up lowers them for slow traffic.
+    instances: int = 1  # how many the requests are spread over
+    pool_size: int = 10  # connections that a recovery must reach, because a fault may leave one of them dead
+    min_successes: int = MIN_SUCCESSES  # in a row after a failure
+    min_writes: int = MIN_SUCCESSES  # after a fault, for traffic in which only some attempts write
     min_requests_since_fault: int = 150  # 15 seconds at the slowest usual rate
     min_requests_in_release: int = MIN_REQUESTS_IN_RELEASE  # while pods are replaced
-    min_requests_in_effect: int = 30  # while the fault is in effect: three seconds at the slowest usual rate
+    min_requests_during_fault: int = 30
 
     # When the watch ends.
     continues_after_verdict: bool = False  # for the promises that later steps judge
@@ -47,6 +60,29 @@ class TrafficSpec:
     writes_noun: str = "writes"
     target: str = "the system"  # what receives the traffic, such as 'the website "blog"'
     titles: Mapping[str, str] = field(default_factory=dict)  # probe -> what it does
+
+    def fitted_to(self, journal: Journal, leading: str) -> Self:
+        """Return a copy whose samples take no longer than usual at the rate that the slow start has found.
+
+        `leading` names the stream of requests that verdicts are about.
+        """
+        rate = steady_rate = sum(journal.planned_rates.values())
+        if not journal.concurrency_limit:  # the target has capacity to spare
+            rate = max(rate, self.max_rate)
+        leading_rate = rate * journal.planned_rates[leading] / steady_rate
+        fewest = max(MIN_BASELINE, requests_to_reach(max(self.instances, self.pool_size)))
+        recovery = max(fewest, ceil(_RECOVERY_S * leading_rate))
+        fewest *= len(set(self.groups.values())) or 1  # each group is judged on its share of the following samples
+        return replace(
+            self,
+            min_successes=min(self.min_successes, recovery),
+            min_writes=min(self.min_writes, recovery),
+            min_requests_since_fault=min(self.min_requests_since_fault, max(fewest, ceil(_SINCE_FAULT_S * rate))),
+            min_requests_in_release=min(self.min_requests_in_release, max(fewest, ceil(_RELEASE_S * rate))),
+            min_requests_during_fault=min(
+                self.min_requests_during_fault, max(_FEWEST_DURING_FAULT, int(_DURING_FAULT_S * rate))
+            ),
+        )
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -26,6 +26,7 @@ from holdfast.observer.run import ObserverError, ProbeRun
 from holdfast.scenario.traffic import Traffic
 from holdfast.scenario.traffic.response_times import attach_response_times
 from holdfast.scenario.traffic.slow_traffic import describe_low_rate
+from holdfast.scenario.traffic.spec import UNKNOWN_INSTANCES
 from holdfast.scenario.world import AboutTraffic, World
 from holdfast.verdicts.attempts import Attempt, EmergencyStop, Journal
 
@@ -44,6 +45,8 @@ def start_traffic(world: World, traffic: Traffic) -> None:
     Raise Refusal if this run's traffic has overloaded the same target before.
     """
     world.traffic = traffic
+    replica_counts = [entry.min_pods for entry in world.installation.profile.entries.values()]
+    traffic.specification = replace(traffic.specification, instances=max(replica_counts, default=UNKNOWN_INSTANCES))
     if traffic.specification.max_rate:
         traffic.specification = replace(
             traffic.specification, max_rate=world.installation.pace(traffic.specification.max_rate)

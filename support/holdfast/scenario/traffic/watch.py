@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field, replace
+from itertools import chain
 from math import inf, nextafter
 from typing import Protocol
 
@@ -21,11 +22,14 @@ from holdfast.scenario.traffic.probes import Probes
 from holdfast.scenario.traffic.spec import TrafficSpec
 from holdfast.verdicts.attempts import Attempt, Journal, Streak, latest_streak
 from holdfast.verdicts.downtime import STABLE_RECOVERY_S, Moment, Relapses, downtime, find_relapses, recovery_time_since
+from holdfast.verdicts.evidence import MIN_BASELINE, requests_to_reach
 
 FULL_RECOVERY_S = 120.0  # the system must be healthy again this soon after every fault, whatever the scenario says
 
 _BEYOND_LIMIT_S = 10.0  # an outage is watched this much longer than its limit, so that a narrow miss gets both bounds
+_WARM_UP_S = 3.0  # without any failure; the observer finds its highest rate meanwhile
 _MAX_FAILING_SECONDS = 5  # a warm-up ends once attempts have failed in this many different seconds
+_STREAK_AFTER_RELAPSE = 80  # a short streak may come by chance, if it is tried for again and again
 _EXTENSION_S = 30.0  # long enough for several requests at the lowest rate that a profile may set
 
 
@@ -33,6 +37,7 @@ class WatchedTraffic(Protocol):
     """What the watch needs of `Traffic`. It calls these methods there, because a subclass may override them."""
 
     run: ProbeRun
+    ledger: str
     leading: str
     specification: TrafficSpec
 
@@ -85,21 +90,18 @@ class TrafficWatch:
         """
         traffic = self.traffic
         run = traffic.run
-        needed = traffic.specification.min_successes
 
         def progress() -> int:
             streak = self.poll_warm_up()
-            return needed if self._keeps_failing() else streak
+            return traffic.specification.min_successes if self._keeps_failing() else streak
 
         traffic.raise_rate_for_sample()
         try:
-            run.wait_confirmed(needed, traffic.leading, within, unless=self._keeps_failing)
+            first_successes = min(MIN_BASELINE, traffic.specification.min_successes)
+            run.wait_confirmed(first_successes, traffic.leading, within, unless=self._keeps_failing)
             if run.journal.is_ramping:
                 run.wait_ramped(within, unless=self._keeps_failing)
-            in_effect = slow_traffic.requests_needed_in_window(
-                run.journal, traffic.specification.min_requests_in_effect
-            )
-            traffic.specification = replace(traffic.specification, min_requests_in_effect=in_effect)
+            traffic.specification = traffic.specification.fitted_to(run.journal, traffic.leading)
             self.await_successes(progress, within)
         except Unknown as too_few:
             explanation = too_few.explanation
@@ -111,7 +113,8 @@ class TrafficWatch:
     def poll_warm_up(self) -> int:
         """Return the current number of consecutive successes at the endpoint that has the fewest.
 
-        Once there are enough, the measurement starts with them: earlier failures say nothing about the fault.
+        Once there are enough, the measurement starts with them: earlier failures say nothing about the fault. If no
+        request has failed, a few seconds of successes count as enough.
         """
         traffic = self.traffic
         attempts_by_endpoint = self._read_endpoints()
@@ -122,9 +125,17 @@ class TrafficWatch:
             last_failure = max((attempt.start for attempt in traffic.failures()), default=-inf)
         streaks = [latest_streak(attempts, nextafter(last_failure, inf)) for attempts in attempts_by_endpoint]
         shortest = min(streak.confirmed for streak in streaks)
+        has_failed = last_failure > -inf or any(attempt.failed for attempt in chain(*attempts_by_endpoint))
+        if not has_failed and all(map(self._shows_working_service, streaks)):
+            shortest = max(shortest, traffic.specification.min_successes)
         if shortest >= traffic.specification.min_successes:
             traffic.run.journal.warm_up_ended_at = max(streak.since for streak in streaks)
         return shortest
+
+    def _shows_working_service(self, streak: Streak) -> bool:
+        """Return whether a streak is long enough for a fault to follow. Writes must have reached every instance."""
+        instances = self.traffic.specification.instances if self.traffic.ledger else 1
+        return streak.duration_s >= _WARM_UP_S and streak.confirmed >= max(MIN_BASELINE, requests_to_reach(instances))
 
     def _keeps_failing(self) -> bool:
         """Return whether to abandon the warm-up: after an emergency stop, or repeated failures before any fault."""
@@ -166,10 +177,11 @@ class TrafficWatch:
         attempts_by_endpoint = self._read_endpoints()
         streaks = []
         needs_longer_streak = needs_more_time = False
+        streak_after_relapse = min(_STREAK_AFTER_RELAPSE, 2 * self.traffic.specification.min_successes)
         for attempts in attempts_by_endpoint:
             streak = latest_streak(attempts, since)
             streaks.append(streak)
-            too_short, too_early = check_relapses(attempts, streak, since, self.promised)
+            too_short, too_early = check_relapses(attempts, streak, since, self.promised, streak_after_relapse)
             needs_longer_streak |= too_short
             needs_more_time |= too_early
 
@@ -331,11 +343,12 @@ class RecoveryPromise:
 
 
 def check_relapses(
-    attempts: Sequence[Attempt], streak: Streak, since: float, promised: RecoveryPromise | None
+    attempts: Sequence[Attempt], streak: Streak, since: float, promised: RecoveryPromise | None, least_streak: int = 0
 ) -> tuple[bool, bool]:
     """Check whether requests failed again after a recovery, which calls for a longer observation.
 
-    Return two flags: (more consecutive successes are needed, more time must pass).
+    After a relapse, the streak must have at least `least_streak` successes. Return two flags: (more consecutive
+    successes are needed, more time must pass).
     """
     finished = [attempt for attempt in attempts if attempt.start < streak.first_pending_start]
     if promised is None:
@@ -344,7 +357,8 @@ def check_relapses(
     else:
         relapsed = find_relapses(finished, promised.fault, promised.since)
         needs_more_time = bool(finished) and promised.needs_more_observation(relapsed, finished[-1].start)
-    return relapsed.final_streak < relapsed.streak_needed, needs_more_time
+    streak_needed = max(least_streak, relapsed.streak_needed) if relapsed.count else 0
+    return relapsed.final_streak < streak_needed, needs_more_time
 
 
 def _have_lasted(streaks: Sequence[Streak]) -> bool:

@@ -338,7 +338,7 @@ def keeps_what_was_confirmed(
         event=incident.missing,
         causes=incident.data_loss_causes(),
         # An observer that was lost with its node cannot have recorded any write after the fault.
-        needed_after=0 if traffic.running_probes.abandoned else MIN_SUCCESSES,
+        needed_after=0 if traffic.running_probes.abandoned else traffic.specification.min_writes,
         what=traffic.specification.writes_noun,
         place_lost=partial(lost_writes.record_store_losses, incident),
         checkers=checkers,

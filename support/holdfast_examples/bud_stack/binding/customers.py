@@ -31,7 +31,7 @@ _MIN_SUCCESSES = 60  # before and after a fault: three seconds of traffic
 _MIN_REQUESTS_IN_SHUTDOWN = (
     500  # from the first shutdown on: ten seconds of traffic, which is longer than a pod takes to stop
 )
-_BUSY_RATE = 30.0  # of each kind during a rollout, so that the required 3000 requests fit into it
+_BUSY_RATE = 30.0  # of each kind during a rollout, so that a full sample fits into it
 _QUESTIONS, _LONG, _SLOW = usage.INFERENCE_PROBES
 _PROFILES, _PROJECTS, _LOG_INS = "profiles", "projects", "log-ins"
 _TITLES = {_QUESTIONS: "questions", _PROFILES: "profile pages", _PROJECTS: "new projects", _LOG_INS: "log-ins"}

@@ -91,7 +91,9 @@ def world(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[World]:
         looking = made.installation.customers("looking at pages")
         traffic_guard.start_traffic(
             made,
-            specified(looking, min_successes=5 * NEEDED, min_requests_in_release=NEEDED, min_requests_in_effect=NEEDED),
+            specified(
+                looking, min_successes=5 * NEEDED, min_requests_in_release=NEEDED, min_requests_during_fault=NEEDED
+            ),
         )
         monkeypatch.setattr(sample, "longest_pause", lambda _: 0.0)  # this machine may be busy
         yield made
@@ -147,7 +149,7 @@ def test_a_release_that_has_failed_is_rolled_back_without_a_full_sample(
     monkeypatch.setattr(own_load, "_BACKOFF_DELAY_S", 0.2)
     monkeypatch.setattr(Site, "refused", staticmethod(lambda _: len(home.releases) == 1))
     world.things.put(release_without_image(world, home) if stuck else rollout.release(world))
-    result = served.collect_statistics(world, only_none_failed=True, percent=0)
+    result = served.collect_statistics(world, only_none_failed=True)
     assert not served.has_error_rate_at_most(0).matches(result)
     assert result.needed == 0
     assert rollout.open_releases(world) == []

@@ -16,31 +16,31 @@ downtime:
     bounds: [5.209, 5.2774]
     successes: [732, 1112]
     measured: [0.0032, 18.403]
-    warm_up_ended: 3.8
+    warm_up_ended: 3.45
     judged_at: 18.8228
     gave_up: false
     stopped: false
-    rate_requests: [200 at 0.00, 0 at 3.40, 200 dense at 3.80, 0 at 18.42]
+    rate_requests: [200 at 0.00, 0 at 3.05, 200 dense at 3.45, 0 at 18.42]
   5.243:
     verdict: inconclusive
     bounds: [5.209, 5.2774]
     successes: [732, 1112]
     measured: [0.0032, 18.403]
-    warm_up_ended: 3.8
+    warm_up_ended: 3.45
     judged_at: 18.8228
     gave_up: false
     stopped: false
-    rate_requests: [200 at 0.00, 0 at 3.40, 200 dense at 3.80, 0 at 18.42]
+    rate_requests: [200 at 0.00, 0 at 3.05, 200 dense at 3.45, 0 at 18.42]
   30.0:
     verdict: kept
     bounds: [5.209, 5.2774]
     successes: [732, 1112]
     measured: [0.0032, 18.403]
-    warm_up_ended: 3.8
+    warm_up_ended: 3.45
     judged_at: 18.8228
     gave_up: false
     stopped: false
-    rate_requests: [200 at 0.00, 0 at 3.40, 200 dense at 3.80, 0 at 18.42]
+    rate_requests: [200 at 0.00, 0 at 3.05, 200 dense at 3.45, 0 at 18.42]
 requests:
   requests: [146, 1777]
   failed: [52, 450]

@@ -16,31 +16,31 @@ downtime:
     bounds: [2.3219, 2.4934]
     successes: [856, 930]
     measured: [0.0008, 15.3829]
-    warm_up_ended: 3.8
+    warm_up_ended: 3.45
     judged_at: 15.7932
     gave_up: false
     stopped: false
-    rate_requests: [200 at 0.00, 0 at 3.40, 200 dense at 3.80, 0 at 15.39]
+    rate_requests: [200 at 0.00, 0 at 3.05, 200 dense at 3.45, 0 at 15.39]
   2.408:
     verdict: inconclusive
     bounds: [2.3219, 2.4934]
     successes: [856, 930]
     measured: [0.0008, 15.3829]
-    warm_up_ended: 3.8
+    warm_up_ended: 3.45
     judged_at: 15.7932
     gave_up: false
     stopped: false
-    rate_requests: [200 at 0.00, 0 at 3.40, 200 dense at 3.80, 0 at 15.39]
+    rate_requests: [200 at 0.00, 0 at 3.05, 200 dense at 3.45, 0 at 15.39]
   30.0:
     verdict: kept
     bounds: [2.3219, 2.4934]
     successes: [856, 930]
     measured: [0.0008, 15.3829]
-    warm_up_ended: 3.8
+    warm_up_ended: 3.45
     judged_at: 15.7932
     gave_up: false
     stopped: false
-    rate_requests: [200 at 0.00, 0 at 3.40, 200 dense at 3.80, 0 at 15.39]
+    rate_requests: [200 at 0.00, 0 at 3.05, 200 dense at 3.45, 0 at 15.39]
 requests:
   requests: [128, 1454]
   failed: [24, 312]

@@ -16,31 +16,31 @@ downtime:
     bounds: [30.4965, 30.5268]
     successes: [644, 1010]
     measured: [0.0004, 42.0892]
-    warm_up_ended: 3.95
+    warm_up_ended: 3.6
     judged_at: 42.9005
     gave_up: false
     stopped: false
-    rate_requests: [200 at 0.00, 0 at 2.75, 200 dense at 3.95, 0 at 42.10]
+    rate_requests: [200 at 0.00, 0 at 2.40, 200 dense at 3.60, 0 at 42.10]
   30.512:
     verdict: inconclusive
     bounds: [30.4965, 30.5268]
     successes: [644, 1010]
     measured: [0.0004, 42.0892]
-    warm_up_ended: 3.95
+    warm_up_ended: 3.6
     judged_at: 42.9005
     gave_up: false
     stopped: false
-    rate_requests: [200 at 0.00, 0 at 2.75, 200 dense at 3.95, 0 at 42.10]
+    rate_requests: [200 at 0.00, 0 at 2.40, 200 dense at 3.60, 0 at 42.10]
   60.0:
     verdict: kept
     bounds: [30.4965, 30.5268]
     successes: [644, 1010]
     measured: [0.0004, 42.0892]
-    warm_up_ended: 3.95
+    warm_up_ended: 3.6
     judged_at: 42.9005
     gave_up: false
     stopped: false
-    rate_requests: [200 at 0.00, 0 at 2.75, 200 dense at 3.95, 0 at 42.10]
+    rate_requests: [200 at 0.00, 0 at 2.40, 200 dense at 3.60, 0 at 42.10]
 requests:
   requests: [898, 3899]
   failed: [610, 2665]
@@ -55,8 +55,8 @@ downtime_if_giving_up_early:
     bounds: [16.9288, null]
     successes: [644, 0]
     measured: [0.0004, 22.8997]
-    warm_up_ended: 3.95
+    warm_up_ended: 3.6
     judged_at: 23.7005
     gave_up: true
     stopped: false
-    rate_requests: [200 at 0.00, 0 at 2.75, 200 dense at 3.95, 0 at 22.90]
+    rate_requests: [200 at 0.00, 0 at 2.40, 200 dense at 3.60, 0 at 22.90]

@@ -14,33 +14,33 @@ downtime:
   1.0:
     verdict: inconclusive
     bounds: [0.5904, 2.1047]
-    successes: [354, 978]
-    measured: [0.0004, 10.7006]
-    warm_up_ended: 3.95
-    judged_at: 11.55
+    successes: [354, 948]
+    measured: [0.0004, 10.3955]
+    warm_up_ended: 3.6
+    judged_at: 11.2
     gave_up: false
     stopped: false
-    rate_requests: [200 at 0.00, 0 at 2.75, 200 dense at 3.95, 0 at 10.75]
+    rate_requests: [200 at 0.00, 0 at 2.40, 200 dense at 3.60, 0 at 10.40]
   1.348:
     verdict: inconclusive
     bounds: [0.5904, 2.1047]
-    successes: [354, 978]
-    measured: [0.0004, 10.7006]
-    warm_up_ended: 3.95
-    judged_at: 11.55
+    successes: [354, 948]
+    measured: [0.0004, 10.3955]
+    warm_up_ended: 3.6
+    judged_at: 11.2
     gave_up: false
     stopped: false
-    rate_requests: [200 at 0.00, 0 at 2.75, 200 dense at 3.95, 0 at 10.75]
+    rate_requests: [200 at 0.00, 0 at 2.40, 200 dense at 3.60, 0 at 10.40]
   30.0:
     verdict: kept
     bounds: [0.5904, 2.1047]
-    successes: [354, 978]
-    measured: [0.0004, 10.7006]
-    warm_up_ended: 3.95
-    judged_at: 11.55
+    successes: [354, 948]
+    measured: [0.0004, 10.3955]
+    warm_up_ended: 3.6
+    judged_at: 11.2
     gave_up: false
     stopped: false
-    rate_requests: [200 at 0.00, 0 at 2.75, 200 dense at 3.95, 0 at 10.75]
+    rate_requests: [200 at 0.00, 0 at 2.40, 200 dense at 3.60, 0 at 10.40]
 requests:
   requests: [159, 1161]
   failed: [12, 126]

@@ -16,31 +16,31 @@ downtime:
     bounds: [0.2102, 0.525]
     successes: [943, 1086]
     measured: [0.0008, 10.6378]
-    warm_up_ended: 2.75
+    warm_up_ended: 2.4
     judged_at: 11.0404
     gave_up: false
     stopped: true
-    rate_requests: [300 at 0.00, 0 at 2.75, 300 dense at 2.75, 0 at 10.64]
+    rate_requests: [300 at 0.00, 0 at 2.40, 300 dense at 2.40, 0 at 10.64]
   1.0:
     verdict: kept
     bounds: [0.2102, 0.525]
     successes: [943, 1086]
     measured: [0.0008, 10.6378]
-    warm_up_ended: 2.75
+    warm_up_ended: 2.4
     judged_at: 11.0404
     gave_up: false
     stopped: true
-    rate_requests: [300 at 0.00, 0 at 2.75, 300 dense at 2.75, 0 at 10.64]
+    rate_requests: [300 at 0.00, 0 at 2.40, 300 dense at 2.40, 0 at 10.64]
   30.0:
     verdict: kept
     bounds: [0.2102, 0.525]
     successes: [943, 1086]
     measured: [0.0008, 10.6378]
-    warm_up_ended: 2.75
+    warm_up_ended: 2.4
     judged_at: 11.0404
     gave_up: false
     stopped: true
-    rate_requests: [300 at 0.00, 0 at 2.75, 300 dense at 2.75, 0 at 10.64]
+    rate_requests: [300 at 0.00, 0 at 2.40, 300 dense at 2.40, 0 at 10.64]
 requests:
   requests: [2887, 5003]
   failed: [6, 31]

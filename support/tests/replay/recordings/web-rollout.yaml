@@ -16,31 +16,31 @@ downtime:
     bounds: [0.0, 0.0682]
     successes: [543, 1563]
     measured: [0.0005, 8.4263]
-    warm_up_ended: 2.1
+    warm_up_ended: 1.6
     judged_at: 8.8347
     gave_up: false
     stopped: true
-    rate_requests: [300 at 0.00, 0 at 2.10, 300 dense at 2.10, 0 at 8.43]
+    rate_requests: [300 at 0.00, 0 at 1.60, 300 dense at 1.60, 0 at 8.43]
   1.0:
     verdict: kept
     bounds: [0.0, 0.0682]
     successes: [543, 1563]
     measured: [0.0005, 8.4263]
-    warm_up_ended: 2.1
+    warm_up_ended: 1.6
     judged_at: 8.8347
     gave_up: false
     stopped: true
-    rate_requests: [300 at 0.00, 0 at 2.10, 300 dense at 2.10, 0 at 8.43]
+    rate_requests: [300 at 0.00, 0 at 1.60, 300 dense at 1.60, 0 at 8.43]
   30.0:
     verdict: kept
     bounds: [0.0, 0.0682]
     successes: [543, 1563]
     measured: [0.0005, 8.4263]
-    warm_up_ended: 2.1
+    warm_up_ended: 1.6
     judged_at: 8.8347
     gave_up: false
     stopped: true
-    rate_requests: [300 at 0.00, 0 at 2.10, 300 dense at 2.10, 0 at 8.43]
+    rate_requests: [300 at 0.00, 0 at 1.60, 300 dense at 1.60, 0 at 8.43]
 requests:
   requests: [2624, 12975]
   failed: [0, 0]

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 from functools import partial
+from math import inf
 from typing import cast
 
 from holdfast.base.errors import Unknown
@@ -91,7 +92,7 @@ def _start_independent_page(system: SiteInstallation, traffic: Traffic) -> None:
         raise Unknown(f"the page that must work without the dependency fails before any fault: {problem}")
     probe = HttpProbe(
         INDEPENDENT_PROBE,
-        system.pace(_PAGE_RATE),
+        min(system.pace(_PAGE_RATE), system.fixed_rate or inf),
         [system.website.base + page.path],
         {"Host": site.host, **BROWSER_HEADERS},
         expect_status=[site.status],

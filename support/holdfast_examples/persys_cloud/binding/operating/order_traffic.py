@@ -28,7 +28,7 @@ ORDER_PATH = "/workloads/schedule"
 _ORDERS_PER_S = 20
 _REPEATS = 30  # gives two new orders every three seconds
 _MIN_SUCCESSES = 40  # before and after a fault: two seconds of traffic
-_MIN_REQUESTS_IN_RELEASE = 1500  # as promised
+_MIN_REQUESTS_IN_RELEASE = 1500  # 30 seconds of traffic
 _DISTINCT_ORDERS = 130  # fit on two servers; after that, the ids repeat from the start
 # Requests per second, fifty in total.
 _NEW_CONNECTION_RATE, _KEEP_ALIVE_RATE, _SLOW_UPLOAD_RATE = 10.0, 35.0, 5.0

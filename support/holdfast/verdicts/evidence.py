@@ -1,0 +1,38 @@
+"""How many requests a verdict needs, and what a given number of them can show.
+
+A sample covers a period of time, so slow traffic needs fewer requests. It is never too small to reach every instance.
+"""
+
+from __future__ import annotations
+
+from math import ceil, comb, log
+
+MIN_BASELINE = 5  # successes before a fault, which show that the service works
+
+_MISS_CHANCE = 0.01  # that a sample reaches every instance but the faulty one
+_SIGNIFICANCE = 0.05
+_FULL_SAMPLE = 1000  # requests from which a measured error rate is taken as it is
+
+
+def requests_to_reach(instances: int) -> int:
+    """Return how many requests reach one given instance among so many, even if they are balanced at random."""
+    return 1 if instances <= 1 else ceil(log(_MISS_CHANCE) / log(1 - 1 / instances))
+
+
+def excluded_failure_rate(successes: int) -> float:
+    """Return the lowest share of failing requests that so many successes in a row rule out, with 95 % confidence."""
+    return float(1 - _SIGNIFICANCE ** (1 / successes))
+
+
+def may_be_chance(failed: int, requests: int, allowed_share: float) -> bool:
+    """Return whether a sample is too small to show that more than `allowed_share` of requests fail.
+
+    That is so if a service within the limit would often produce as many failures.
+    """
+    if not allowed_share or requests >= _FULL_SAMPLE:
+        return False
+    chance_of_fewer = sum(
+        comb(requests, count) * allowed_share**count * (1 - allowed_share) ** (requests - count)
+        for count in range(failed)
+    )
+    return 1 - chance_of_fewer > _SIGNIFICANCE
