@@ -33,8 +33,9 @@ class _TeamStepsFirst(StepRegistry):  # type: ignore[misc]
 
     translator: Translator | None = None  # set by `vocabulary` when it has loaded the shipped steps
 
-    _cached_definitions: dict[str, list[Any]] | None = None  # the definitions for which `_match_cache` holds
+    _cached_definitions: dict[str, list[Any]] | None = None  # the definitions for which the caches hold
     _match_cache: dict[tuple[str, str], Any]
+    _team_step_cache: dict[tuple[str, str], Reading | None]
     _team_by_type: dict[str, list[Any]]
 
     def add_step_definition(self, keyword: str, step_text: str, func: Callable[..., None]) -> None:
@@ -82,6 +83,14 @@ class _TeamStepsFirst(StepRegistry):  # type: ignore[misc]
 
     def _find_team_step(self, step: Any) -> Reading | None:
         """Return the team's step or action that matches. A literal pattern wins over one with parameters."""
+        self._drop_stale_caches()
+        if (key := (step.step_type, step.name)) not in self._team_step_cache:
+            self._team_step_cache[key] = self._search_team_steps(step)
+        found = self._team_step_cache[key]
+        # A reading keeps its arguments, whose meaning depends on the running scenario. So each caller gets a new one.
+        return Reading(found.definition, found.text) if found else None
+
+    def _search_team_steps(self, step: Any) -> Reading | None:
         for spelling in dict.fromkeys([step.name, *spelling_variants(step.name)]):
             if readings := _matching(self.team_definitions(step.step_type), spelling):
                 return next((reading for reading in readings if reading.definition.pattern == spelling), readings[0])
@@ -109,6 +118,7 @@ class _TeamStepsFirst(StepRegistry):  # type: ignore[misc]
         if self._cached_definitions != self.steps:
             self._cached_definitions = {kind: [*definitions] for kind, definitions in self.steps.items()}
             self._match_cache = {}
+            self._team_step_cache = {}
             self._team_by_type = {}
 
     def clear(self) -> None:
