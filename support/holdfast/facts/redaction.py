@@ -13,6 +13,7 @@ import json
 import re
 import threading
 from collections.abc import Callable, Iterator
+from functools import cached_property
 from typing import Any
 from urllib.parse import quote, quote_plus
 
@@ -61,24 +62,37 @@ class _Rule:
     """A case-insensitive substitution. For speed, its pattern is tried only where a cheaper prefix pattern matches."""
 
     def __init__(self, prefix: str, pattern: str, replacement: str) -> None:
-        """Compile the rule. `prefix` is a lower-case regex that matches the start of every match of `pattern`."""
+        """`prefix` is a lower-case regex that matches the start of every match of `pattern`."""
         self._prefix = re.compile(prefix)
-        self.pattern = re.compile(pattern, re.IGNORECASE)
+        self._pattern_text = pattern
         self.replacement = replacement
 
-    def apply(self, text: str, lowered: str, is_public: Callable[[str, int, int], bool] | None = None) -> str:
-        """Replace every match, like `pattern.sub`. Return the same string object if there is none.
+    @cached_property
+    def pattern(self) -> re.Pattern[str]:
+        return re.compile(self._pattern_text, re.IGNORECASE)
+
+    def matches(
+        self, text: str, lowered: str, is_public: Callable[[str, int, int], bool] | None = None
+    ) -> Iterator[re.Match[str]]:
+        """Yield every match, like `pattern.finditer`.
 
         `lowered` is the text in lower case, with the same length. `is_public` exempts a span of the text.
         """
-        parts: list[str] = []
-        copied_until = search_from = 0
+        search_from = 0
         while candidate := self._prefix.search(lowered, search_from):
             search_from = candidate.start() + 1
             match = self.pattern.match(text, candidate.start())
             if match and not (is_public and is_public(text, *match.span())):
-                parts += [text[copied_until : match.start()], match.expand(self.replacement)]
-                copied_until = search_from = match.end()
+                yield match
+                search_from = match.end()
+
+    def apply(self, text: str, lowered: str, is_public: Callable[[str, int, int], bool] | None = None) -> str:
+        """Replace every match, like `pattern.sub`. Return the same string object if there is none."""
+        parts: list[str] = []
+        copied_until = 0
+        for match in self.matches(text, lowered, is_public):
+            parts += [text[copied_until : match.start()], match.expand(self.replacement)]
+            copied_until = match.end()
         return "".join([*parts, text[copied_until:]]) if parts else text
 
 
@@ -135,8 +149,9 @@ _RULES = (
 
 def find_credentials(text: str) -> Iterator[str]:
     """Yield the values that the patterns for secrets would mask in a text."""
+    lowered = _lowered(text)
     for rule in _RULES:
-        for match in rule.pattern.finditer(text):
+        for match in rule.matches(text, lowered):
             before, _, after = match.expand(rule.replacement).partition(MASK)
             yield match[0].removeprefix(before).removesuffix(after)
 
@@ -184,7 +199,7 @@ class Redactor:
 
     def redact(self, text: str) -> str:
         """Return the text with secrets masked, and with a placeholder for each character that cannot be encoded."""
-        return _SURROGATES.sub(UNREADABLE, self._mask(text))
+        return _SURROGATES.sub(UNREADABLE, self._mask(text)) if text else text
 
     def _find_secret_spans(self, normalised_text: str) -> Iterator[tuple[int, int]]:
         """Yield the start and end of each registered secret in a text that `unescape_fully` has normalised."""

@@ -26,6 +26,8 @@ from holdfast.base.public_text import PUBLIC_TEXT
 from holdfast.base.timeline import TimelineEntry
 from holdfast.facts.redaction import redact
 
+_EMPTY = Explanation("")
+
 
 @attr.s
 class ExplainedDetails(StatusDetails):
@@ -130,6 +132,8 @@ def map_texts(explanation: Explanation, change: Callable[[str], str]) -> Explana
 
 def redact_explanation(explanation: Explanation, redact_text: Callable[[str], str] = redact) -> Explanation:
     """Return a copy that renders without secrets. Its findings are redacted only by `to_json`."""
+    if explanation == _EMPTY:  # as for every step that passes
+        return explanation
     for suggestion in (*explanation.advice.changes, *explanation.advice.look_at):
         PUBLIC_TEXT.add_generated(suggestion.copy)
     by_field = map_texts(explanation, redact_text)
