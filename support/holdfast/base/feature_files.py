@@ -5,7 +5,7 @@ from __future__ import annotations
 import contextlib
 import io
 import re
-from collections.abc import Iterable, Iterator
+from collections.abc import Container, Iterable, Iterator
 from functools import lru_cache
 from pathlib import Path
 from typing import Any
@@ -15,7 +15,7 @@ from behave.parser import Parser, ParserError, State
 
 from holdfast.base import own_needs
 from holdfast.base.feature_settings import configured_files, configured_language
-from holdfast.base.paths import feature_dirs, is_user_feature, shipped_dir, workspace_dir
+from holdfast.base.paths import feature_dirs, is_user_feature, shipped_dir, system_of, workspace_dir
 from holdfast.base.text import NotUtf8, decode
 
 _NOT_UTF8 = "it is not UTF-8: save the file as UTF-8"
@@ -127,12 +127,26 @@ def features_of(folder: Path | None = None) -> Iterator[tuple[Path, Any]]:
     return _readable_features(_find_feature_files(folder))
 
 
+def features_of_systems(systems: Container[str]) -> Iterator[tuple[Path, Any]]:
+    """Yield the shipped and the team's features in the folders of these systems, each with its file."""
+    return _readable_features(file for file in _find_feature_files(None) if system_of(str(file)) in systems)
+
+
 def features_that_may_run() -> Iterator[tuple[Path, Any]]:
     """Yield the shipped features, and the team's in features/ and in behave's `paths` setting, each with its file."""
+    return _readable_features(_files_that_may_run())
+
+
+def team_features() -> Iterator[tuple[Path, Any]]:
+    """Yield the team's features in features/ and in behave's `paths` setting, each with its file."""
+    return _readable_features(filter(is_user_feature, _files_that_may_run()))
+
+
+def _files_that_may_run() -> Iterable[Path]:
     files: dict[Path, Path] = {}
     for file in (*_find_feature_files(None), *configured_files()):
         files.setdefault(file.resolve(), file)
-    return _readable_features(files.values())
+    return files.values()
 
 
 def _readable_features(files: Iterable[Path]) -> Iterator[tuple[Path, Any]]:

@@ -29,7 +29,6 @@ from holdfast.report.verdict import (
     parse_result,
     read_failed_attempts,
     read_raw_results,
-    read_results,
     tally,
     verdict_label,
 )
@@ -281,14 +280,14 @@ def read_run(results: Path, verdict: RunVerdict) -> RunReport:
             charts=charts_of(raw_result, results),
         )
         checks.append(check)
-    run = build_run_report(verdict, checks, read_environment(results), promises_in(results))
+    run = build_run_report(verdict, checks, read_environment(results), _promises_with(check.result for check in checks))
     return replace(run, caveats=read_caveats(results), team_commands=read_commands(results))
 
 
-def promises_in(results: Path) -> dict[str, Promise]:
-    """Return the catalogue's promises by id, plus one for each user-written scenario in this results folder."""
+def _promises_with(results: Iterable[ScenarioResult]) -> dict[str, Promise]:
+    """Return the catalogue's promises by id, plus one for each user-written scenario among these results."""
     user_promises = {}
-    for result in read_results(results):
+    for result in results:
         if result.user_location:
             user_promises[result.user_location] = Promise(result.user_location, result.name, result.feature)
     return user_promises | dict(promises())

@@ -55,7 +55,8 @@ def id_of(scenario: Any) -> str:
 
 def stable_names_of(scenario: Any) -> StableNames:
     """Return a scenario's stable names. The feature's name keeps the suffix that a run adds, such as " (orders)"."""
-    names = names_by_id().get(id_of(scenario))
+    scenario_id = id_of(scenario)
+    names = names_by_id().get(scenario_id) if scenario_id else None  # a team's own scenarios need no table
     if names is None:
         return titles_of(scenario)
     feature = scenario.feature

@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from dataclasses import replace
 from functools import cache
 from pathlib import Path
 
 from holdfast.base.catalogue import document_items, promises
 from holdfast.base.errors import Refusal
-from holdfast.base.feature_files import features_of
+from holdfast.base.feature_files import features_of, features_of_systems
 from holdfast.base.files import write_atomically
 from holdfast.base.paths import is_user_feature, system_of
 from holdfast.base.progress import ProgressReporter
@@ -39,10 +39,13 @@ _SUMMARY = "summary.md"
 _MAX_RUNS_SEARCHED = 30  # how many runs are searched for a promise's latest verdict: about a month of nightly runs
 
 
-def scenarios_by_promise(features: Path | None = None) -> dict[str, list[str]]:
-    """Return, by promise id, the names of the scenarios that check it in a full run. Each outline row counts."""
+def scenarios_by_promise(features: Path | None = None, systems: Collection[str] | None = None) -> dict[str, list[str]]:
+    """Return, by promise id, the names of the scenarios that check it in a full run. Each outline row counts.
+
+    It reads all features, or only those in the folder `features`, or only those of `systems`.
+    """
     names: dict[str, list[str]] = {}
-    for file, feature in features_of(features):
+    for file, feature in features_of(features) if systems is None else features_of_systems(systems):
         for scenario in feature.walk_scenarios():
             tags = {str(tag) for tag in scenario.effective_tags}
             if tags & {"wip", "nightly"}:
@@ -57,17 +60,20 @@ def scenarios_by_promise(features: Path | None = None) -> dict[str, list[str]]:
 def read_run_verdict(results: Path, scenarios: Mapping[str, list[str]] | None = None) -> RunVerdict:
     """Read a results folder, and return the verdict on every promise of the systems that were tested.
 
-    Pass the result of `scenarios_by_promise` as `scenarios` if you have it: reading all features takes half a second.
+    Pass the result of `scenarios_by_promise` as `scenarios` if you have it, to save reading the features again.
     """
-    scenario_counts = {promise: len(names) for promise, names in (scenarios or scenarios_by_promise()).items()}
+    scenario_results = read_results(results)
+    systems = {result.folder for result in scenario_results}
+    scenarios = scenarios or scenarios_by_promise(systems=systems)
+    scenario_counts = {promise: len(names) for promise, names in scenarios.items()}
     # Promises that only holdfast's own tests cover are marked so in the catalogue. A run does not judge them.
     system_by_promise = {
         promise.id: promise.system
         for promise in promises().values()
         if promise.id in scenario_counts or not promise.tests
     }
-    verdict = judge(system_by_promise, scenario_counts, read_results(results))
-    optional = promises_on_request()  # a run that was not asked for these is complete without them
+    verdict = judge(system_by_promise, scenario_counts, scenario_results)
+    optional = promises_on_request(systems)  # a run that was not asked for these is complete without them
     return replace(verdict, judged=[judged for judged in verdict.judged if judged.results or judged.id not in optional])
 
 

@@ -12,7 +12,7 @@ from typing import Any
 from behave.tag_expression import TagExpressionProtocol, make_tag_expression
 from behave.tag_expression.model import And, Literal, Not, Or
 
-from holdfast.base.feature_files import features_of, features_that_may_run
+from holdfast.base.feature_files import features_of, features_of_systems, team_features
 from holdfast.base.paths import is_user_feature
 from holdfast.profiles import Profile
 from holdfast.runner.feature_targets import target_of_feature
@@ -34,10 +34,10 @@ def is_left_out(scenario: Any, requested: Collection[str]) -> bool:
     return True
 
 
-def promises_on_request() -> set[str]:
-    """Return the ids of the shipped promises that run only on request."""
+def promises_on_request(systems: Collection[str] | None = None) -> set[str]:
+    """Return the ids of the shipped promises that run only on request, of these systems or else of all."""
     ids: set[str] = set()
-    for _, feature in features_of():
+    for _, feature in features_of() if systems is None else features_of_systems(systems):
         for scenario in feature.walk_scenarios():
             if TAG in scenario.effective_tags and not is_user_feature(scenario.filename):
                 ids.update(promise_ids(map(str, scenario.effective_tags)))
@@ -89,7 +89,7 @@ def _wanted_tags(expression: Any, *, negated: bool = False) -> Iterator[str]:
 def _team_tags(features: Iterable[Any]) -> set[str]:
     """Return the tags of the team's own features. If one equals a shipped id, --tags means the team's scenario."""
     tags: set[str] = set()
-    for feature in (*features, *(feature for _, feature in features_that_may_run())):
+    for feature in (*features, *(feature for _, feature in team_features())):
         if is_user_feature(feature.filename):
             tags.update(tags_in(feature))
     return tags

@@ -235,7 +235,7 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
     def run_with_paths(self) -> bool:
         """Check the selection and the cluster connection, then run. Return whether the run failed.
 
-        The checks come first, because loading hooks and steps takes almost five seconds.
+        The checks come first, because loading hooks and steps takes a second or more.
         """
         if self.uses_holdfast:
             behave_settings.require_valid()
@@ -261,9 +261,9 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
             self._loading.close()
             return bool(super().run_model(features))
         selection.extend_name_filter(self.config, self.features)
-        separate_duplicates(self.features)
         shared_faults.assign_steps_to_promises(self.features)
         if not self._lists_steps:
+            separate_duplicates(self.features)
             self._narrow_selection()
         applicable = self._applicable_features(self.features) if self.uses_holdfast else self.features
         selectable = [

@@ -30,7 +30,7 @@ _RUN = """
 from holdfast import cli
 from holdfast.report import report
 from holdfast.runner import conclusion
-conclusion.scenarios_by_promise = dict  # reading all shipped features takes seconds, too
+conclusion.scenarios_by_promise = lambda **_: {}  # reading all shipped features takes seconds, too
 report.build_run = lambda folder, **_: folder  # Allure takes seconds
 report.prepare = lambda: None
 raise SystemExit(cli.main(["test", "features"]))

@@ -27,7 +27,7 @@ def latest(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
         monkeypatch.setattr(module, "reports_dir", lambda: tmp_path)
     for name in ("preload_renderer", "install"):
         monkeypatch.setattr(report, name, MagicMock(side_effect=AssertionError("Node was needed")))
-    monkeypatch.setattr(conclusion, "scenarios_by_promise", lambda: {"WB-101": ["a"]})
+    monkeypatch.setattr(conclusion, "scenarios_by_promise", lambda **_: {"WB-101": ["a"]})
     monkeypatch.setenv(folders.RUN_DIR_VARIABLE, str(tmp_path / "run"))
     for folder in (tmp_path / "latest", tmp_path / "run"):
         folder.mkdir()

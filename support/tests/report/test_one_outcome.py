@@ -60,7 +60,7 @@ def test(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, chat: str) -> Test:  #
         monkeypatch.setattr(module, "reports_dir", lambda: tmp_path)
     monkeypatch.setattr(conclusion, "build_report", lambda *_: tmp_path / "index.html")
     monkeypatch.setattr(report, "preload_renderer", MagicMock())
-    monkeypatch.setattr(conclusion, "scenarios_by_promise", lambda: {"WB-101": ["a"]})
+    monkeypatch.setattr(conclusion, "scenarios_by_promise", lambda **_: {"WB-101": ["a"]})
     (latest := tmp_path / "latest").mkdir()
     (latest / "summary.md").write_text("**1 scenario passed**")
     (latest / "TESTS-holdfast.xml").write_text('<testsuites errors="0" failures="0"/>')

@@ -13,8 +13,7 @@ import re
 from collections.abc import Iterable, Iterator
 from pathlib import Path
 
-from holdfast.base.feature_files import features_that_may_run
-from holdfast.base.paths import is_user_feature
+from holdfast.base.feature_files import team_features
 from holdfast.commands.step_listing import TYPICAL_PROFILE
 from holdfast.language import vocabulary
 from holdfast.language.own_steps import registry
@@ -60,9 +59,7 @@ def render_glue(team_step_files: Iterable[Path]) -> str:
 
 def _accepted_steps_in_features() -> Iterator[tuple[str, str]]:
     """Yield the type and text of holdfast's steps as the team has worded them, so that the editor knows these too."""
-    for file, feature in features_that_may_run():
-        if not is_user_feature(file):
-            continue
+    for _, feature in team_features():
         for scenario in feature.walk_scenarios():
             for step in scenario.all_steps:
                 if registry.find_step_definition(step):
