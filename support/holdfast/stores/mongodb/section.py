@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from typing import Any, ClassVar, Self
 
 from pydantic import Field, field_validator, model_validator
@@ -85,7 +86,8 @@ class MongoSection(StoreSection):
     """the port of every member"""
     account: MongoAccount | None = None
     """the account that holdfast logs in with. Omit it if the servers require no login"""
-    database: str = Field("holdfast", pattern=r"^[\w-]{1,63}$")
+    # Compiled, so that pydantic uses `re`. Its own engine is slow to compile a counted \w.
+    database: str = Field("holdfast", pattern=re.compile(r"^[\w-]{1,63}\z"))
     """the database in which holdfast creates its temporary test collection. A change stream on the whole deployment
     sees those writes too"""
     write_concern: WriteConcern | None = None

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from typing import Self
 
 from pydantic import Field, field_validator, model_validator
@@ -22,11 +23,12 @@ class MysqlAccount(Section):
     secret: Credential
     """<secret>/<key> of the password, or env:<VARIABLE> of the server's container. Write "" if the account needs no
     password"""
-    user: str = Field("holdfast", pattern=r"^[\w.@$-]{1,128}$")
+    # Compiled, so that pydantic uses `re`. Its own engine is slow to compile a counted \w.
+    user: str = Field("holdfast", pattern=re.compile(r"^[\w.@$-]{1,128}\z"))
     """the user name"""
     user_from: SecretKeyOrEmpty = ""
     """<secret>/<key> of the user name, instead of `user`"""
-    database: str = Field("holdfast", pattern=r"^[\w$-]{1,64}$")
+    database: str = Field("holdfast", pattern=re.compile(r"^[\w$-]{1,64}\z"))
     """the database for holdfast's test table. It must exist, unless it is called `holdfast`"""
 
 

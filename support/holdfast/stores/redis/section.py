@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+
 from pydantic import Field, field_validator, model_validator
 
 from holdfast.plugin.store import ClientTls, Credential, EndpointsSection, Section, Server, section_from_boolean
@@ -57,7 +59,8 @@ class RedisSection(EndpointsSection):
     """the password, as <secret>/<key> or as env:<VARIABLE> of the server's container, if one is required"""
     user: str = ""
     """the ACL user, if it is not `default`"""
-    key_prefix: str = Field("hf:", pattern=r"^[\w:./-]{1,64}$")
+    # Compiled, so that pydantic uses `re`. Its own engine is slow to compile a counted \w.
+    key_prefix: str = Field("hf:", pattern=re.compile(r"^[\w:./-]{1,64}\z"))
     """the prefix of holdfast's test keys. The ACL user must have access to it"""
     tls: ClientTls | None = None
     """TLS settings for connections to the servers"""
