@@ -161,6 +161,16 @@ def _scope_to_list(system: str) -> StepScope:
 # Step files
 
 
+class _StepLogic:
+    """The modules that a shipped step file imports lazily, so that a run loads only those of the steps that it uses."""
+
+    def __contains__(self, module: str) -> bool:
+        return module.startswith(("holdfast.", f"{examples_dir().name}."))
+
+
+_STEP_LOGIC = _StepLogic()
+
+
 def load(features: Iterable[str | Path] | None = None) -> None:
     """Register the types, and load the shared steps and those of the systems that the run needs.
 
@@ -192,7 +202,8 @@ def _load(scope: StepScope) -> None:
             # Two systems may have a type of the same name. A step keeps the types that it was defined with.
             for system in systems_in(system_names):
                 behave.register_type(**resolved(system.types))
-            exec_file(str(file), dict(step_globals))
+            lazy_modules = _STEP_LOGIC if is_shipped(str(file)) else ()
+            exec_file(str(file), {**step_globals, "__lazy_modules__": lazy_modules})
             behave.use_default_step_matcher()
     registry.translator = Translator(shipped_definitions(), scope.chosen_profiles or scope.profiles)
 

@@ -14,8 +14,8 @@ import sys
 from collections.abc import Sequence
 from pathlib import Path
 
-from packaging.requirements import Requirement
-from packaging.utils import canonicalize_name
+lazy from packaging.requirements import Requirement
+lazy from packaging.utils import canonicalize_name
 
 from holdfast.base.paths import is_checkout, shipped_dir
 from holdfast.programs import toolchain

@@ -6,7 +6,7 @@ import html
 import re
 from collections.abc import Iterator, Sequence
 
-import httpx
+lazy import httpx
 
 from holdfast.base.explanation import FIX, LOOK_AT, RUN_AGAIN
 from holdfast.facts.outages import describe_outage

@@ -15,7 +15,7 @@ from holdfast.language.grammar import is_disruptive
 from holdfast.language.own_steps import readings_of
 from holdfast.language.wording.reading import Reading, is_journey
 from holdfast.profiles import Profile
-from holdfast.watch.command_step import why_undefined
+lazy from holdfast.watch.command_step import why_undefined
 
 _PAGE_STEPS, _READINESS_STEPS = "page_steps.py", "readiness_steps.py"
 _SEVERAL_TEXTS = re.compile(r'",? (?:and|or|nor|but) [^"]*"')  # behave reads "a" or "b" as one text with quotes in it

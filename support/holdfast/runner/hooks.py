@@ -7,17 +7,17 @@ from pathlib import Path
 from typing import Any
 
 from holdfast.base.errors import Refusal
-from holdfast.checks import maintenance
 from holdfast.kube.errors import api_errors_as_refusals
 from holdfast.language import context_state, step_faults
-from holdfast.runner import advising, lifecycle, needs, outline_rows, planned_steps, rerun, shared_faults, stopping
 from holdfast.runner.feature_targets import target_of_feature
 from holdfast.runner.handover import hand_over_from_default_runner
 from holdfast.runner.tags import is_requested_wip
 from holdfast.runner.team_hooks import not_repeated_by_team_hook
-from holdfast.runner.timelines import record_step_end
 from holdfast.runner.workspace import require_holdfast_runner
 from holdfast.scenario.injection.hits import DeclaredHits, set_declared_hits
+lazy from holdfast.checks import maintenance
+lazy from holdfast.runner import advising, lifecycle, needs, outline_rows, planned_steps, rerun, shared_faults, stopping
+lazy from holdfast.runner.timelines import record_step_end
 
 __all__ = [
     "after_all",

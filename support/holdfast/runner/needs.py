@@ -34,7 +34,7 @@ from holdfast.runner.tags import needs as needs_among
 from holdfast.scenario.platform.store_workload import workload_class_for
 from holdfast.stores.common.external import opt_in
 from holdfast.stores.common.store_kind import KINDS
-from holdfast.watch.command_step import declare_command
+lazy from holdfast.watch.command_step import declare_command
 
 T = TypeVar("T")
 

@@ -16,11 +16,6 @@ from holdfast.base.errors import Skipped, Unknown
 from holdfast.base.explanation import Complaint
 from holdfast.base.matchers import ComplaintMatcher, Final, without_complaints
 from holdfast.base.waiting import Deadline
-from holdfast.discovery import namespace
-from holdfast.discovery.changes import with_fixes
-from holdfast.discovery.endpoints import ENDPOINT_NOT_MEASURED
-from holdfast.discovery.profile_findings import discover_store, store_findings
-from holdfast.discovery.workload import DiscoveredComponent
 from holdfast.findings import rules
 from holdfast.findings.finding import Finding, Rule, Stops, as_findings
 from holdfast.findings.guesses import is_guess
@@ -52,6 +47,11 @@ from holdfast.stores.common.connections import FEW_CONNECTIONS, connection_findi
 from holdfast.verdicts.checkers import EXACTLY_ONCE, Converged
 from holdfast.verdicts.history import Checker
 from holdfast.verdicts.ledger import StoredRow
+lazy from holdfast.discovery import namespace
+lazy from holdfast.discovery.changes import with_fixes
+lazy from holdfast.discovery.endpoints import ENDPOINT_NOT_MEASURED
+lazy from holdfast.discovery.profile_findings import discover_store, store_findings
+lazy from holdfast.discovery.workload import DiscoveredComponent
 
 
 class BaseStore(StoreWorkload, ABC):

@@ -11,8 +11,6 @@ from typing import cast
 
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.plugins import Plugins
-from holdfast.discovery import namespace, workload
-from holdfast.discovery.compose.services import DeclaredService
 from holdfast.kube import Cluster
 from holdfast.profiles import Profile, stores
 from holdfast.profiles.section import Section
@@ -23,6 +21,8 @@ from holdfast.scenario.platform.workloads import Workload
 from holdfast.stores.common.base_store import BaseStore
 from holdfast.stores.common.external.store import OutsideStore
 from holdfast.stores.common.store import Store
+lazy from holdfast.discovery import namespace, workload
+lazy from holdfast.discovery.compose.services import DeclaredService
 
 
 @dataclass(frozen=True, slots=True)
