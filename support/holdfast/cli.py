@@ -11,6 +11,7 @@ import sys
 from collections.abc import Callable, Iterator, Sequence
 from functools import partial
 from pathlib import Path
+from typing import NoReturn
 
 # Only what loads quickly: until `main` runs, Ctrl-C gives a traceback, and the previous run's result still stands.
 from holdfast.base import interrupts, os_errors
@@ -40,7 +41,8 @@ def _test(options: argparse.Namespace) -> int:
         from holdfast.commands import profile_commands
         from holdfast.commands.test.behave_process import prefork
 
-        profile_commands.check_files(ProgressReporter().say)
+        with gc_paused():
+            profile_commands.check_files(ProgressReporter().say)
         ProgressReporter().say("This is a dry run, so no cluster is contacted.")
         with prefork():
             return run.behave(options.behave, {})
@@ -174,6 +176,7 @@ def _discover(options: argparse.Namespace) -> int:
     return ExitCode.OK
 
 
+@gc_paused()
 def _init(options: argparse.Namespace) -> int:
     """Run `holdfast init`, which creates a workspace in the current folder."""
     from holdfast.base.paths import PROFILE_FILE
@@ -211,12 +214,15 @@ def _profile(options: argparse.Namespace) -> int:
     return profile_commands.check(print, offline=options.offline, read_only=options.read_only, full=options.full)
 
 
-def _steps(options: argparse.Namespace) -> int:
+@gc_paused()
+def _steps(options: argparse.Namespace) -> NoReturn:
     """Run `holdfast steps`, which lists the available steps."""
     from holdfast.commands.step_listing import print_catalogue, print_overview
 
     search_text = " ".join(options.about)
-    return print_catalogue(search_text) if options.full else print_overview(search_text)
+    if options.full:
+        print_catalogue(search_text)
+    print_overview(search_text)
 
 
 def _docs(options: argparse.Namespace) -> int:

@@ -48,6 +48,7 @@ class StepCatalogue(StepsUsageFormatter):  # type: ignore[misc]
     def report(self) -> None:
         """Write the steps in the order Given, When, Then, followed by the values of their parameter types."""
         search_text = str(self.config.userdata.get("about", "")).lower()
+        entries: list[str] = []
         types: set[str] = set()
         describe_types = _type_describer(search_text)
         for kind in _ORDER:
@@ -61,12 +62,10 @@ class StepCatalogue(StepsUsageFormatter):  # type: ignore[misc]
                 step_types = re.findall(r":(\w+)\}", definition.pattern)
                 full_text = "\n".join([entry, *describe_types(step_types)])
                 if used_in_folder or search_text in _FUNCTION_REFERENCE.sub("", full_text).lower():
-                    self.stream.write(entry)
+                    entries.append(entry)
                     types.update(step_types)
-        if types:
-            self.stream.write("\n".join(describe_types(sorted(types))))
-        else:
-            self.stream.write(f'No step matches "{search_text}".\n')
+        ending = "\n".join(describe_types(sorted(types))) if types else f'No step matches "{search_text}".\n'
+        self.stream.write("".join([*entries, ending]))  # at once, before a reader such as `grep -q` closes the pipe
 
 
 def _describe_step(kind: str, definition: Any, usages: Sequence[Any]) -> str:

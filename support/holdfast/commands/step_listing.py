@@ -4,11 +4,12 @@ from __future__ import annotations
 
 import contextlib
 import os
-import subprocess
 import sys
 from pathlib import Path
+from typing import NoReturn
 
 from holdfast.base.paths import feature_dirs, shipped_dir, workspace_dir
+from holdfast.commands.test.behave_process import become_behave
 from holdfast.profiles import known_profiles, load_profile, profile_names
 from holdfast.profiles.systems import SYSTEMS
 from holdfast.runner import workspace
@@ -17,8 +18,8 @@ from holdfast.runner.reading import behave_settings
 TYPICAL_PROFILE = str(Path(__file__).with_name("typical_profile.yaml"))
 
 
-def print_overview(search_text: str) -> int:
-    """Print the steps that fit the profile, or the example system named by `search_text`. Return the exit code."""
+def print_overview(search_text: str) -> NoReturn:
+    """Print the steps that fit the profile, or the example system named by `search_text`, and exit."""
     profiles = profile_names()
     if search_text in known_profiles():
         profiles, search_text = [search_text], ""
@@ -31,32 +32,24 @@ def print_overview(search_text: str) -> int:
         for name in profiles:
             folders = [shipped_dir() / "features" / folder for folder in load_profile(name).promises]
             arguments += [str(folder) for folder in folders if folder.is_dir()]
-    return _dry_run("holdfast.commands.step_overview:StepOverview", arguments, profiles)
+    _dry_run("holdfast.commands.step_overview:StepOverview", arguments, profiles)
 
 
-def print_catalogue(search_text: str) -> int:
-    """Print the matching step definitions with their patterns, functions and words. Return the exit code."""
+def print_catalogue(search_text: str) -> NoReturn:
+    """Print the matching step definitions with their patterns, functions and words, and exit."""
     profiles = profile_names()
     if not search_text and len(profiles) == 1 and profiles[0] in SYSTEMS:
         search_text = profiles[0]
     arguments = ["-D", f"about={search_text}"]
     if workspace_dir() == shipped_dir() or search_text in SYSTEMS:
         arguments += [*map(str, feature_dirs()), "-D", "everything"]
-    return _dry_run("holdfast.commands.step_catalogue:StepCatalogue", arguments, profiles)
+    _dry_run("holdfast.commands.step_catalogue:StepCatalogue", arguments, profiles)
 
 
-def _dry_run(formatter: str, arguments: list[str], profiles: list[str]) -> int:
-    """Run behave with this formatter and these profiles, print its output, and return its exit code."""
+def _dry_run(formatter: str, arguments: list[str], profiles: list[str]) -> NoReturn:
+    """Run behave with this formatter and these profiles, and exit with its code."""
     with contextlib.chdir(workspace_dir()):
         behave_settings.require_valid()
     options = ["--dry-run", "--format", formatter, "--no-summary", "--no-snippets", "--no-source", workspace.RUNNER]
-    result = subprocess.run(
-        [sys.executable, "-m", "behave", *options, *arguments],
-        cwd=workspace_dir(),
-        env=os.environ | {"HOLDFAST_PROFILE": ",".join(profiles)},
-        stdout=subprocess.PIPE,
-        text=True,
-        check=False,
-    )
-    sys.stdout.write(result.stdout)
-    return result.returncode
+    os.environ["HOLDFAST_PROFILE"] = ",".join(profiles)
+    become_behave([*options, *arguments])

@@ -66,10 +66,8 @@ class StepOverview(StepCatalogue):
         if not any(topics.values()):
             self.stream.write(f'No step for this profile matches "{search_text}". `holdfast steps` lists them all.\n')
             return
-        for title, lines in topics.items():
-            if lines:
-                self.stream.write("\n".join([title, *lines, "", ""]))
-        self.stream.write(_HINT + "\n")
+        paragraphs = ["\n".join([title, *lines]) for title, lines in topics.items() if lines]
+        self.stream.write("\n\n".join([*paragraphs, _HINT]) + "\n")
 
     def _by_definition(self, examples: Sequence[ExampleStep]) -> Iterator[tuple[Any, list[ExampleStep]]]:
         """Yield (definition, examples) for each definition that has examples."""

@@ -2,19 +2,21 @@
 
 import re
 import shutil
+import subprocess
+import sys
 
 import pytest
 
 from holdfast.base.paths import shipped_dir
 from holdfast.commands.init import init
-from holdfast.commands.step_listing import TYPICAL_PROFILE, print_overview
+from holdfast.commands.step_listing import TYPICAL_PROFILE
 from holdfast.language import vocabulary
 from holdfast.language.wording.table import read_table
 from holdfast.runner import step_examples
 
 
 @pytest.fixture
-def listed(tmp_path, monkeypatch, capsys):
+def listed(tmp_path, monkeypatch):
     """Return a function that gives the output for a search, in a new workspace with a website and two stores."""
     monkeypatch.chdir(tmp_path)
     monkeypatch.delenv("HOLDFAST_PROFILE", raising=False)
@@ -22,8 +24,8 @@ def listed(tmp_path, monkeypatch, capsys):
     shutil.copy(TYPICAL_PROFILE, "holdfast.yaml")
 
     def run(search_text=""):
-        assert print_overview(search_text) == 0
-        return capsys.readouterr().out
+        command = [sys.executable, "-m", "holdfast.cli", "steps", *search_text.split()]
+        return subprocess.run(command, capture_output=True, text=True, check=True).stdout
 
     return run
 

@@ -18,13 +18,12 @@ from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
 from importlib import import_module, invalidate_caches
 from multiprocessing.connection import Connection
+from typing import NoReturn
 
 from holdfast.base.interrupts import Child
 from holdfast.base.loading import gc_paused
 from holdfast.base.paths import workspace_dir
 
-_SHARED_MODULE = "holdfast.kube.connecting"
-_CHILD_MODULES = ("holdfast.runner.parallel", "holdfast.runner.hooks", "holdfast.runner.inapplicable_steps")
 # On macOS, a name lookup in a forked worker can crash, in Objective-C's check for forks or in the system's logging.
 # These variables turn both off. They are read when a program starts, so there behave itself is not forked.
 _MACOS_FORK_VARIABLES = {"OBJC_DISABLE_INITIALIZE_FORK_SAFETY": "YES", "OS_ACTIVITY_MODE": "disable"}
@@ -34,7 +33,8 @@ _waiting: list[_Fork] = []
 class _Fork:
     """A child that waits for behave's arguments."""
 
-    def __init__(self) -> None:
+    def __init__(self, modules: Sequence[str]) -> None:
+        self._modules = modules
         child_end, self._sender = multiprocessing.Pipe(duplex=False)
         self._process = multiprocessing.get_context("fork").Process(target=self._run_child, args=(child_end,))
         self._process.start()
@@ -63,9 +63,9 @@ class _Fork:
         os.setpgid(0, 0)
         signal.signal(signal.SIGTERM, signal.SIG_DFL)  # as in a new process
         self._sender.close()
-        os.chdir(workspace := workspace_dir())
+        os.chdir(workspace_dir())
         with gc_paused():
-            for module in _CHILD_MODULES:
+            for module in self._modules:
                 import_module(module)
         try:
             with receiver:
@@ -74,27 +74,36 @@ class _Fork:
             return
         os.environ.clear()
         os.environ.update(variables)
-        if not sys.flags.safe_path:
-            sys.path[0] = str(workspace)
-        sys.argv[1:] = arguments
         invalidate_caches()  # the preparation may have installed packages
         try:
-            runpy.run_module("behave", run_name="__main__", alter_sys=True)
+            become_behave(arguments)
         finally:
             atexit._run_exitfuncs()  # multiprocessing would skip the exit handlers of steps and hooks
 
 
+def become_behave(arguments: Sequence[str]) -> NoReturn:
+    """Do in this process what `python -m behave` does in the workspace, and exit with its code."""
+    os.chdir(workspace := workspace_dir())
+    if not sys.flags.safe_path:
+        sys.path[0] = str(workspace)
+    sys.argv[1:] = arguments
+    runpy.run_module("behave", run_name="__main__", alter_sys=True)
+    raise SystemExit
+
+
 @contextmanager
-def prefork() -> Iterator[None]:
+def prefork(*, shared: Sequence[str] = (), in_child: Sequence[str] = ()) -> Iterator[None]:
     """Fork a child now, so that a call of `start` inside the block launches behave faster.
 
+    The modules in `shared` are imported first, for both processes. The child imports `in_child` while it waits.
     Nothing is forked on macOS, or if this process has threads or its output is captured.
     """
     is_captured = (sys.stdout, sys.stderr) != (sys.__stdout__, sys.__stderr__)
     if sys.platform != "darwin" and threading.active_count() == 1 and not is_captured:
         with gc_paused():
-            import_module(_SHARED_MODULE)
-        _waiting.append(_Fork())
+            for module in shared:
+                import_module(module)
+        _waiting.append(_Fork(in_child))
     try:
         yield
     finally:

@@ -36,6 +36,7 @@ from holdfast.runner.reading import allure_plan, selection
 from holdfast.runner.run_hooks import RunRequest
 
 _PARALLEL = "holdfast.runner.parallel:ParallelRunner"
+_RUNNER_MODULES = ("holdfast.runner.parallel", "holdfast.runner.lifecycle", "holdfast.runner.inapplicable_steps")
 _KILLED = "The run was killed before its end.\n--failed reruns only the failures up to then. Run again without it."
 
 RunBehave = Callable[[Sequence[str], dict[str, str]], int]  # takes arguments and variables, and returns the exit code
@@ -153,8 +154,9 @@ def _prepare_and_run(
     if in_cluster and cluster is None:
         raise Refusal("--in-cluster needs a profile with `cluster`.", "Leave it out.", ExitCode.USAGE)
     require_client_libraries(target.profiles.values())  # before a cluster is made for them, or a Job
+    shared_modules = ["holdfast.kube.connecting"] if cluster else []
     with (
-        nullcontext() if in_cluster else behave_process.prefork(),
+        nullcontext() if in_cluster else behave_process.prefork(shared=shared_modules, in_child=_RUNNER_MODULES),
         HEARTBEAT.during("preparing the run"),
         target.prepared(RunRequest(settings.run, arguments, nodes, failed_folders, render), progress),
     ):

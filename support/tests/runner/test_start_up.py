@@ -1,0 +1,65 @@
+"""A command loads only what it needs."""
+
+import os
+import re
+import subprocess
+import sys
+
+import pytest
+
+from holdfast.base.catalogue import promises
+from holdfast.base.feature_files import features_of
+from holdfast.base.paths import is_user_feature, system_of
+from holdfast.commands.init import init
+from holdfast.runner.tags import promise_ids
+
+PROFILE = """
+promises: [web]
+cluster: {namespace: shop}
+workloads:
+  server: {deployment: shop, replicas: 2, port: 8080}
+web:
+  site: {url: "https://www.example.org", workloads: [server]}
+"""
+CLIENTS = {"cryptography", "kubernetes", "psycopg", "redis"}
+
+
+@pytest.fixture
+def workspace(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.delenv("HOLDFAST_PROFILE", raising=False)
+    list(init(None))
+    (tmp_path / "holdfast.yaml").write_text(PROFILE)
+    return tmp_path
+
+
+def holdfast(*arguments: str) -> subprocess.CompletedProcess[str]:
+    variables = {**os.environ, "PYTHONPROFILEIMPORTTIME": "1"}
+    command = [sys.executable, "-m", "holdfast.cli", *arguments]
+    return subprocess.run(command, env=variables, capture_output=True, text=True, check=True)
+
+
+@pytest.mark.process
+@pytest.mark.parametrize("arguments", ["init --editors", "steps", "test --dry-run"])
+def test_a_command_without_a_cluster_imports_no_client_library(workspace, arguments):
+    imported = set(re.findall(r"^import time:.*\| +(\w+)", holdfast(*arguments.split()).stderr, re.MULTILINE))
+    assert "behave" in imported
+    assert imported & CLIENTS == set()
+
+
+@pytest.mark.process
+def test_the_imports_of_a_teams_step_file_are_not_lazy(workspace):
+    (workspace / "steps/own_steps.py").write_text(
+        "import sys\n"
+        "from holdfast.checks.web import certificates\n"
+        "print('loaded:', 'holdfast.checks.web.certificates' in sys.modules)\n"
+    )
+    assert "loaded: True" in holdfast("steps").stdout
+
+
+def test_a_shipped_scenario_is_in_the_folder_of_its_promises():
+    """A run's verdict counts the scenarios of a promise only in that folder."""
+    for file, feature in features_of():
+        for scenario in feature.walk_scenarios():
+            for promise in promise_ids(map(str, scenario.effective_tags)):
+                assert is_user_feature(file) or promises()[promise].system == system_of(str(file)), (file, promise)
