@@ -6,11 +6,11 @@ import re
 from collections.abc import Sequence
 from functools import partial
 
-from holdfast.discovery.namespace import call_concurrently
 from holdfast.faults.processes import ContainerRef
 from holdfast.findings import rules
 from holdfast.findings.finding import Finding
 from holdfast.platforms.base import Platform
+lazy from holdfast.discovery.namespace import call_concurrently
 
 _DF_ROW = re.compile(r"(?m) (\d+) +\d+ +(-?\d+) +\d+% +(/.*)$")  # size, used, available, percentage, mount point
 
