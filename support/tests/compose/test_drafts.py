@@ -44,6 +44,7 @@ def service(image, command="", ports=(), **environment):
         ),
         (service("redis:7", f"--requirepass {PASSWORD}"), "redis", {"password": "store/--requirepass"}),
         (service("redis:7", REDIS_PASSWORD=PASSWORD), "redis", {}),  # that image ignores the variable
+        (service("team/cache", "docker-entrypoint.sh redis-server --port 6380"), "redis", {"port": 6380}),
         (service("bitnami/redis", REDIS_PASSWORD=PASSWORD), "redis", {"password": "store/REDIS_PASSWORD"}),
         (
             service("mariadb:11", MARIADB_USER="app", MARIADB_PASSWORD=PASSWORD, MARIADB_DATABASE="shop"),

@@ -12,13 +12,14 @@ from holdfast.stores.redis import hints
 _PORT = 6379
 _SENTINEL_PORT = 26379
 _REPLICA = re.compile(r"\b(replicaof|slaveof)\b|REPLICATION_MODE=(slave|replica)")
+_SERVER_COMMAND = re.compile(r"^(\S*(entrypoint\S*|/))? ?(redis|valkey)-server\b(?!.*sentinel)")  # under any image name
 _MONITOR = re.compile(r"sentinel monitor\s+([\w.-]+)")
 
 
 def discover_services(services: Sequence[DeclaredService]) -> Iterator[DiscoveredComponent]:
     """Yield each master, together with the replicas and Sentinels that refer to it."""
     sentinels = [service for service in services if service.runs(hints.SENTINELS)]
-    servers = [service for service in services if service.runs(hints.SERVERS) and not _is_client(service)]
+    servers = [service for service in services if _is_server(service)]
     if shards := [server for server in servers if hints.CLUSTER_MODE.search(server.text)]:
         entry = {**_entry(shards[0], shards[1:], _PORT, hints.PASSWORD_VARIABLES), "cluster": True}
         yield DiscoveredComponent("redis", shards[0].name, "a Redis Cluster", entry)
@@ -37,8 +38,9 @@ def discover_services(services: Sequence[DeclaredService]) -> Iterator[Discovere
         yield DiscoveredComponent("redis", master.name, what, entry)
 
 
-def _is_client(service: DeclaredService) -> bool:
-    return "-cli" in service.command and "-server" not in service.command
+def _is_server(service: DeclaredService) -> bool:
+    is_client = "-cli" in service.command and "-server" not in service.command
+    return (service.runs(hints.SERVERS) or bool(_SERVER_COMMAND.search(service.command))) and not is_client
 
 
 def _entry(
