@@ -5,10 +5,12 @@ from __future__ import annotations
 from collections.abc import Callable
 from decimal import Decimal
 
+from holdfast.base.errors import Unknown
 from holdfast.base.expect import expect
 from holdfast.base.matchers import ComplaintMatcher
 from holdfast.checks import served
 from holdfast.checks.served import RequestStatistics
+from holdfast.scenario.incident import Incident
 from holdfast.scenario.world import World
 
 
@@ -40,6 +42,13 @@ def assert_no_long_outage(world: World, site: str, seconds: float) -> None:
 
     if traffic := world.find_traffic():
         traffic.step_results.gap_limit_s = float(seconds)
+    statistics = served.collect_statistics(world)
+    longest = max((gap.lower for gap in statistics.unserved.values()), default=0.0)
+    incident = world.find_incident(Incident)
+    if incident and (excuse := incident.explain_overrun(longest, seconds)):
+        raise Unknown(
+            f"The {site} served nobody for at least {longest:.1f} s (the limit is {seconds:g} s), but {excuse}"
+        )
     _assert_statistics(world, matcher, reason)
 
 

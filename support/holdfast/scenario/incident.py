@@ -191,6 +191,8 @@ class Incident:
         until = self.traffic.fault_watch.settled_until
         if since is None and limit < inf:
             verdict = self.decide(measurement, limit)
+            if verdict.kind == "broken" and (excuse := self.explain_overrun(measurement.bounds.lower, limit)):
+                verdict = Verdict("inconclusive", f"{verdict.reason}, but {excuse}")
         else:  # a subclass's stricter rules apply only to a limit that counts from the fault
             verdict = measurement.judge(limit, self.traffic.specification.min_successes)
         finished = [attempt for attempt in journal.attempts(probe) if attempt.finished]
@@ -212,6 +214,13 @@ class Incident:
             until=self.traffic.fault_watch.settled_until,
             since=since,
         )
+
+    def explain_overrun(self, downtime_s: float, limit: float) -> str:
+        """Return a clause if the downtime exceeds the limit only because the fault ended late, or else ""."""
+        overrun_s: float = getattr(self.injection.fault, "overrun_s", 0.0)
+        if not limit < downtime_s <= limit + overrun_s:
+            return ""
+        return f"the platform took {overrun_s:.1f} s to end the fault: run it again on a host that is less busy"
 
     def confirmed_after(self) -> list[Attempt]:
         """Return the successful test writes that began after the injection. Omit those whose server is unknown."""
@@ -470,10 +479,11 @@ def _describe_client_errors(incident: Incident, measurement: Measurement, since:
         start = incident.fault_started_at
     traffic = incident.traffic
     attempts = traffic.attempts(measurement.probe)
-    error_counts = Counter(attempt.error for attempt in attempts if not attempt.ok and attempt.start >= start)
+    failures = [attempt for attempt in attempts if not attempt.ok and attempt.start >= start]
 
-    descriptions = list(traffic.explain(set(error_counts)))
-    errors = [error for error, _ in error_counts.most_common() if error]
+    descriptions = list(traffic.explain({attempt.error for attempt in failures}))
+    error_counts = Counter(attempt.describe_failure() for attempt in failures if attempt.error)
+    errors = [error for error, _ in error_counts.most_common()]
     if errors:
         descriptions.append(
             f"{traffic.specification.clients_noun} got the error: {' | '.join(errors[:_MAX_ERRORS_SHOWN])}"

@@ -12,11 +12,13 @@ from __future__ import annotations
 import json
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
+from http import HTTPStatus
 from itertools import pairwise
 from math import inf
 from operator import attrgetter
 from typing import Any, Literal
 
+from holdfast.base.english import without_markup
 from holdfast.observer.agent.pace import MIN_THROTTLED_RATE
 from holdfast.observer.agent.result import Consumed
 from holdfast.verdicts.unobserved import UnobservedPeriod
@@ -98,6 +100,13 @@ class Attempt:
     def seconds(self) -> float:
         """How long the attempt took."""
         return self.end - self.start
+
+    def describe_failure(self) -> str:
+        """Return the error on one line. An error page loses its markup and gets its status, as it may look harmless."""
+        error, status = without_markup(self.error), f"status {self.status}"
+        if self.status >= HTTPStatus.BAD_REQUEST and status not in error:
+            return f"{status}: {error}" if error else status
+        return error or (status if self.status else "no response")
 
     def shifted_by(self, by: float) -> Attempt:
         """Return a copy with `by` seconds added to every timestamp, to convert it to another clock."""

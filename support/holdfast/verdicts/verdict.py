@@ -241,7 +241,10 @@ def _reject_late_observer(bounds: Downtime, limit: float, evidence: MeasurementE
         return None
     delay = f"{late.p99 * 1000:.0f} ms late (p99; maximum {late.worst * 1000:.0f} ms)"
     slot = f"{evidence.request_interval_s * 1000:.0f} ms"
-    reason = f"the observer sent its requests {delay}, more than half of the {slot} between two requests"
+    reason = (
+        f"the observer sent its requests {delay}, more than half of the {slot} between two requests, which could "
+        "change the verdict: run it again on a host that is less busy"
+    )
     return Verdict("inconclusive", reason, MeasurementFlaw.DISTORTED)
 
 

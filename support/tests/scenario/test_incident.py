@@ -163,3 +163,16 @@ def test_the_slowest_kind_of_traffic_decides_the_recovery_time() -> None:
     specified(traffic, peer_probes=["pages"], titles={"pages": "pages"})
     verdict = seen_by(happened(Incident(NO_WORLD, traffic, None))).judge(30).verdict
     assert (verdict.kind, verdict.reason) == ("broken", "pages: down for 39.85 to 40.15 s (the limit is 30 s)")
+
+
+@pytest.mark.parametrize(("overrun_s", "verdict"), [(0.0, "broken"), (3.0, "broken"), (5.0, "inconclusive")])
+def test_a_fault_that_the_platform_ends_late_breaks_no_promise(overrun_s: float, verdict: str) -> None:
+    incident = happened(Incident(NO_WORLD, customers(attempts(SALES, 34)), None))
+    fault = fake(kind="stopped", target="db", seconds=0.0, overrun_s=overrun_s)
+    incident.injection = replace(incident.injection, fault=fault)
+    assert incident.measure_endpoint(SALES, 30).verdict.kind == verdict
+
+
+def test_an_error_page_is_quoted_by_its_status_and_text() -> None:
+    (*_, failure) = attempts(SALES, 1000, status=500, error="<!DOCTYPE html>\n<html>\n<title>Oops</title>")
+    assert failure.describe_failure() == "status 500: Oops"

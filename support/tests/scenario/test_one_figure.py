@@ -235,7 +235,7 @@ def test_a_failure_message_has_no_repetitions():
         require_write_downtime_within(crash(sales), "cache", 30)
     explanation = broken.value.explanation
     (observation,) = explanation.observations
-    assert observation.endswith("error 0 | error 1")
+    assert observation.endswith("error 0 | status 503: error 1")
     assert "43.85" in explanation.headline
     assert str(explanation).count("43.85") == 1
 

@@ -51,7 +51,6 @@ class ServiceInstances(InstanceReader):
 
 def read_instance(project: Project, container: Container) -> Pod:
     """Describe a container as an instance."""
-    finished_at = datetime.fromisoformat(container.details["State"]["FinishedAt"])
     return Pod(
         name=container.name,
         uid=container.id,
@@ -63,7 +62,7 @@ def read_instance(project: Project, container: Container) -> Pod:
         restarts=container.restarts,
         leaving=container.status == "removing",
         problem=describe_problem(container),
-        last_end=f"ended at {_timestamp(finished_at)}" if container.restarts else "",
+        last_end=f"ended at {_timestamp(container.finished_at)}" if container.restarts else "",
         ready_since=_timestamp(project.ready_since(container)) if container.is_ready else "",
         namespace=project.name,
         started=container.details["State"]["StartedAt"],

@@ -104,7 +104,7 @@ class ComposePlatform(Platform):
             lines = self.project.logs(instance.id, since=since, until=instance.started_at).splitlines(keepends=True)
             return "".join(lines[-tail:] if tail else lines)
         # A container may print its first lines just before Docker notes its start.
-        last_end = datetime.fromisoformat(instance.details["State"]["FinishedAt"])
+        last_end = instance.finished_at
         if instance.status in ("running", "paused") and last_end.year > 1:
             since = max(since or last_end, last_end)
         return self.project.logs(instance.id, since=since, tail=tail)

@@ -86,6 +86,11 @@ class Container:
         return int(self.details["RestartCount"])
 
     @property
+    def finished_at(self) -> datetime:
+        """When it last exited. That is in the year 1 if it never has."""
+        return datetime.fromisoformat(self.details["State"]["FinishedAt"])
+
+    @property
     def started_at(self) -> datetime:
         return datetime.fromisoformat(self.details["State"]["StartedAt"])
 

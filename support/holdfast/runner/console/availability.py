@@ -10,7 +10,6 @@ from collections import Counter
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Any, Literal, NamedTuple
 
-from holdfast.base.english import without_markup
 from holdfast.verdicts.attempts import Attempt
 
 if TYPE_CHECKING:
@@ -114,8 +113,7 @@ class AvailabilityMonitor:
             reason = ""
             if failed:
                 state = "not served"
-                last_error = failed[-1].error or f"status {failed[-1].status}"
-                reason = without_markup(last_error)
+                reason = failed[-1].describe_failure()
                 if len(failed) < len(attempts):
                     state = "in part"
                     reason = f"{len(failed)} of {len(attempts)} failed: {reason}"

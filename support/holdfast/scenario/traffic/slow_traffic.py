@@ -58,6 +58,6 @@ def describe_low_rate(journal: Journal, probe: str, target: str) -> str:
         return ""
     reason = ", because the target had no capacity for more" if journal.concurrency_limit else ""
     return (
-        f"holdfast's steady traffic to {target} ran at {rate:.2g} requests per second{reason}. "
+        f"holdfast's steady traffic to {target} ran at a rate of {rate:.2g} a second{reason}. "
         "An outage between two requests may have been missed."
     )

@@ -243,7 +243,9 @@ class TrafficGuard(AboutTraffic):
         if failures:
             probe = failures[-1].probe
             target = _target_of(traffic, probe)
-            errors = Counter(_error_of(attempt) for attempt in failures if _target_of(traffic, attempt.probe) == target)
+            errors = Counter(
+                attempt.describe_failure() for attempt in failures if _target_of(traffic, attempt.probe) == target
+            )
             frequent_errors = errors.most_common(_ERRORS_SHOWN)
             most_frequent, _ = frequent_errors[0]
             observations = [f"{count} x {error}" for error, count in frequent_errors]
@@ -392,15 +394,6 @@ def _stop_and_report(traffic: Traffic) -> None:
 def _target_of(traffic: Traffic, probe: str) -> str:
     """Return the component that a probe sends its requests to."""
     return traffic.running_probes.companion_targets.get(probe, traffic.specification.target)
-
-
-def _error_of(attempt: Attempt) -> str:
-    """Return an attempt's error with its HTTP status, because the body alone may look harmless."""
-    error = attempt.error or "no response"
-    status = f"status {attempt.status}"
-    if attempt.status >= 400 and status not in error:
-        return f"{status}: {error}"
-    return error
 
 
 def _seconds_without_response(attempts: Sequence[Attempt]) -> float:

@@ -105,6 +105,7 @@ class ContainersStopped(ContainerFault):
     )
     ends_processes = True
 
+    overrun_s: float = field(default=0.0, init=False)  # how much later than planned the last container was started
     _needs_start: bool = field(default=False, init=False)
     _stopped: Sequence[Container] = field(default=(), init=False)  # as they were after the stop
 
@@ -115,8 +116,8 @@ class ContainersStopped(ContainerFault):
         with self._lock:
             self._needs_start = True
             _run_for_each(owner.project, "stop", self.containers)
+            self._revert_after(owner, self.seconds)
             self._stopped = [owner.project.container(container.id) for container in self.containers]
-        self._revert_after(owner, self.seconds)
 
     def verify_injected(self, owner: Owner, within: float) -> str:
         del owner, within
@@ -138,6 +139,14 @@ class ContainersStopped(ContainerFault):
             in_parallel(lambda step: reverting.apply(owner.project, step), steps)
             self._needs_start = False
             self._problems += [f"someone else has started or replaced {name}" for name in started]
+            self.overrun_s = max(0.0, _seconds_stopped(owner.project, self._stopped) - self.seconds)
+
+
+def _seconds_stopped(project: Project, stopped: Sequence[Container]) -> float:
+    """Return the time from the last container's exit to the last one's start, or 0 if there is no such container."""
+    now = [reverting.find_container(project, container.id) for container in stopped]
+    starts = [container.started_at for container in now if container]
+    return (max(starts) - max(container.finished_at for container in stopped)).total_seconds() if starts else 0.0
 
 
 def _has_started_since(project: Project, stopped: Container) -> bool:
