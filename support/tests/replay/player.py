@@ -121,7 +121,6 @@ class Replay:
         specification = dict(scenario["arguments"])
         self.traffic = _TRAFFIC_CLASSES[scenario["class"]](run, "ledger", specification.pop("leading"))
         specified(self.traffic, **specification)
-        agent.skip_to(scenario.get("warm_up_from", 0.0))
         self.traffic.warm_up(Limits().warm_up)
         self.warm_up_ended = agent.time
         self.traffic.raise_rate_for_fault()

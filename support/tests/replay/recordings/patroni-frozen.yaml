@@ -16,31 +16,31 @@ downtime:
     bounds: [32.0007, 33.1729]
     successes: [2749, 855]
     measured: [0.0017, 75.3015]
-    warm_up_ended: 4.25
+    warm_up_ended: 5.05
     judged_at: 75.7813
     gave_up: false
     stopped: false
-    rate_requests: [200 at 0.00, 0 at 3.85, 200 dense at 4.25, 0 at 75.38]
+    rate_requests: [200 at 0.00, 0 at 4.65, 200 dense at 5.05, 0 at 75.38]
   32.587:
     verdict: inconclusive
     bounds: [32.0007, 33.1729]
     successes: [2749, 855]
     measured: [0.0017, 75.3015]
-    warm_up_ended: 4.25
+    warm_up_ended: 5.05
     judged_at: 75.7813
     gave_up: false
     stopped: false
-    rate_requests: [200 at 0.00, 0 at 3.85, 200 dense at 4.25, 0 at 75.38]
+    rate_requests: [200 at 0.00, 0 at 4.65, 200 dense at 5.05, 0 at 75.38]
   60.0:
     verdict: kept
     bounds: [32.0007, 33.1729]
     successes: [2749, 855]
     measured: [0.0017, 75.3015]
-    warm_up_ended: 4.25
+    warm_up_ended: 5.05
     judged_at: 75.7813
     gave_up: false
     stopped: false
-    rate_requests: [200 at 0.00, 0 at 3.85, 200 dense at 4.25, 0 at 75.38]
+    rate_requests: [200 at 0.00, 0 at 4.65, 200 dense at 5.05, 0 at 75.38]
 requests:
   requests: [556, 2993]
   failed: [329, 2018]

@@ -7,7 +7,6 @@ scenario:
     dense_during_fault: false
     continues_after_verdict: false
   fault_s: 0.0
-  warm_up_from: 15.0   # a request failed just before, which prolonged the real warm-up
   injected_at: 29.1387
   healthy_at: 47.9702
   ended_at: 48.7001
@@ -18,31 +17,31 @@ downtime:
     bounds: [0.0, 0.4059]
     successes: [209, 203]
     measured: [14.2599, null]
-    warm_up_ended: 28.6
+    warm_up_ended: 28.65
     judged_at: 49.0828
     gave_up: false
     stopped: true
-    rate_requests: [100 at 15.00, 0 at 28.60, 100 at 37.48, 0 at 48.68]
+    rate_requests: [100 at 0.00, 0 at 28.65, 100 at 37.48, 0 at 48.68]
   1.0:
     verdict: kept
     bounds: [0.0, 0.4059]
     successes: [209, 203]
     measured: [14.2599, null]
-    warm_up_ended: 28.6
+    warm_up_ended: 28.65
     judged_at: 49.0828
     gave_up: false
     stopped: true
-    rate_requests: [100 at 15.00, 0 at 28.60, 100 at 37.48, 0 at 48.68]
+    rate_requests: [100 at 0.00, 0 at 28.65, 100 at 37.48, 0 at 48.68]
   30.0:
     verdict: kept
     bounds: [0.0, 0.4059]
     successes: [209, 203]
     measured: [14.2599, null]
-    warm_up_ended: 28.6
+    warm_up_ended: 28.65
     judged_at: 49.0828
     gave_up: false
     stopped: true
-    rate_requests: [100 at 15.00, 0 at 28.60, 100 at 37.48, 0 at 48.68]
+    rate_requests: [100 at 0.00, 0 at 28.65, 100 at 37.48, 0 at 48.68]
 requests:
   requests: [222, 222]
   failed: [15, 15]
