@@ -7,6 +7,7 @@ import functools
 import gc
 import os
 import subprocess
+import sys
 import threading
 from collections.abc import Generator
 
@@ -86,6 +87,16 @@ def pytest_configure(config: pytest.Config) -> None:
     # A Docker Engine on this machine must neither change the default platform nor lose its images to a test.
     patches.setattr("holdfast_lab.docker.client._endpoint", lambda: "")
     config.add_cleanup(patches.undo)
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_runtest_teardown() -> Generator[None]:
+    """End the test's heartbeats. They would go on to its observer's port, which another test's server may get next."""
+    try:
+        yield
+    finally:
+        if heartbeat := sys.modules.get("holdfast.observer.heartbeat"):
+            heartbeat.stop_all_traffic()
 
 
 def pytest_itemcollected(item: pytest.Item) -> None:
