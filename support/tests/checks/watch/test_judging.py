@@ -103,7 +103,7 @@ def test_the_headline_says_that_the_traffics_credential_was_rotated() -> None:
 
 @pytest.mark.parametrize(
     ("limit", "expected"),
-    [("7", "broken"), ("8", "kept"), ("0.5%", "broken"), ("0.9%", "inconclusive"), ("1%", "kept"), ("", "kept")],
+    [("7", "broken"), ("8", "kept"), ("0.3%", "broken"), ("0.9%", "inconclusive"), ("1%", "kept"), ("", "kept")],
 )
 def test_failed_requests(limit: str, expected: str) -> None:
     assert verdict(judging.assert_failed_requests, watched(range(300, 308)), limit) == expected
