@@ -16,16 +16,16 @@ from holdfast.stores.common import isolated_member
 from holdfast.stores.common.base_store import begin_writing, find_any_store
 
 
-@given("the website is used {rate:Rate}")
-def website_is_used(context: Context, rate: str) -> None:
-    """Send the customers' traffic at exactly this rate. Each user acts once a second. Put it before that traffic."""
-    visitors.set_rate(context.world, rate)
-
-
 @given("customers are {doing:Doing}")
 def customers_are_doing(context: Context, doing: str) -> None:
     """Start this kind of customer traffic in the background. It continues during faults."""
     traffic_guard.start_traffic(context.world, context.world.installation.customers(doing))
+
+
+@given("the website is used {rate:Rate}")
+def website_is_used(context: Context, rate: str) -> None:
+    """Send the customers' traffic at exactly this rate. Each user acts once a second. Put it before that traffic."""
+    visitors.set_rate(context.world, rate)
 
 
 @when("customers are {doing:Doing} for {span:Duration}")

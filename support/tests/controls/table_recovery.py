@@ -63,7 +63,7 @@ PAUSED = {"deployments django": {"spec.paused": True}}
 def breaker_over(pod: Any) -> Injector:
     """A breaker that has struck, over a shop of this instance; no calm is waited for."""
     cluster = fake(list=lambda *_, **__: [])
-    parts = fake(pods=lambda _: [pod])
+    parts = fake(pods=lambda _: [pod], liveness_failures=lambda *_: [])
     system = fake(profile=PROFILE, parts=parts, recovery_promise_id="JS-1152", cluster=cluster, namespace="shop")
     system.platform = on_cluster(cluster)
 

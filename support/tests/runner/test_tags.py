@@ -156,6 +156,7 @@ ONLY_FOR_TEAMS = {
     "{who:Somebody} opens the website",
     '{who:Somebody} opens the page "{path}"',
     'the client "{client}" is run again and again',
+    "the website is used {rate:Rate}",
     "the page loads",
     "the page loads within {limit:Duration}",
     "the response status is {status:Count}",

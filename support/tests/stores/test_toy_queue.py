@@ -3,6 +3,7 @@
 import os
 import subprocess
 import sys
+from dataclasses import replace
 from pathlib import Path
 from types import SimpleNamespace
 
@@ -63,8 +64,7 @@ def world(toy, monkeypatch):
             before="before", after="", ended="", fault=SimpleNamespace(seconds=0)
         )
         monkeypatch.setattr(WorkloadIncident, "stop_all", lambda _: None)
-        monkeypatch.setattr(ledger, "MIN_SUCCESSES", 15)
-        monkeypatch.setattr(ledger.run_checkers, "__defaults__", (ledger.EXACTLY_ONCE, 15, 15))
+        traffic.specification = replace(traffic.specification, min_writes=15)
         yield fake_world
 
 
