@@ -103,7 +103,8 @@ class Attempt:
 
     def describe_failure(self) -> str:
         """Return the error on one line. An error page loses its markup and gets its status, as it may look harmless."""
-        error, status = without_markup(self.error), f"status {self.status}"
+        error = without_markup(self.error) if self.status else " ".join(self.error.split())
+        status = f"status {self.status}"
         if self.status >= HTTPStatus.BAD_REQUEST and status not in error:
             return f"{status}: {error}" if error else status
         return error or (status if self.status else "no response")

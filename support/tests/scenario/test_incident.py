@@ -176,3 +176,8 @@ def test_a_fault_that_the_platform_ends_late_breaks_no_promise(overrun_s: float,
 def test_an_error_page_is_quoted_by_its_status_and_text() -> None:
     (*_, failure) = attempts(SALES, 1000, status=500, error="<!DOCTYPE html>\n<html>\n<title>Oops</title>")
     assert failure.describe_failure() == "status 500: Oops"
+
+
+def test_an_error_that_is_no_page_keeps_its_angle_brackets() -> None:
+    (*_, failure) = attempts(SALES, 1000, status=0, error="role <app> does not exist")
+    assert failure.describe_failure() == "role <app> does not exist"
