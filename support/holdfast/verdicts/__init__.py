@@ -8,6 +8,7 @@ Was the service back in time? Start with `verdict.py`.
     downtime.py         computes those bounds, and accounts for relapses
     own_load.py         finds the failures that holdfast's own traffic has caused
     gaps.py             the periods without any success, for "no interruption longer than ..."
+    interruptions.py    those periods joined into the outages that the report lists
     recovery_budget.py  how long the live settings allow a recovery to take
 
 Is every confirmed write still there? Start with `checkers.py`.

@@ -25,12 +25,11 @@ from itertools import pairwise
 from math import inf
 
 from holdfast.verdicts.attempts import Attempt, end_time, start_time
+from holdfast.verdicts.gaps import longest_hang
 from holdfast.verdicts.unobserved import UnobservedPeriod, longest_observed_part
 
 STABLE_RECOVERY_S = 5.0  # uninterrupted success after which a service counts as recovered
 
-_SHORTEST_STALL_S = 1.0  # a shorter one may be a slow response
-_LATENCY_SAMPLES = 20  # the slowest of so many responses before a stall counts as normal
 _SUCCESSES_BEFORE_RELAPSE = 10  # steady, in a row, and all answered before the failure started; or STABLE_RECOVERY_S
 _MIN_CONTINUING_RELAPSES = 5  # fewer may be the stages of one fault, such as the evictions of a drain
 # The final streak of successes is compared with the longest streak before a relapse.
@@ -141,31 +140,11 @@ def downtime(
             upper_bounds.append(later.end - earlier.earliest_effect_at)
 
     return Downtime(
-        lower=max([_longest_stall(finished, successes, since), *(outage.lower for outage in outages)]),
+        lower=max([longest_hang(finished, since), *(outage.lower for outage in outages)]),
         upper=max(upper_bounds, default=inf),
         outages=outages,
         failed_before=len(failures) - len(failures_since_fault),
     )
-
-
-def _longest_stall(attempts: Sequence[Attempt], successes: Sequence[Attempt], since: float) -> float:
-    """Return a lower bound on the longest time in which requests were sent and none succeeded, or 0 if it is short.
-
-    Only a gap that ends with a slow success counts. The observer's own delays are left out, and so is a normal response
-    time at both ends. `successes` are sorted by end.
-    """
-    longest = 0.0
-    sent: list[Attempt] = []
-    for index, (earlier, later) in enumerate(pairwise(successes), start=1):
-        if later.end - earlier.end < _SHORTEST_STALL_S or later.seconds < _SHORTEST_STALL_S:
-            continue
-        sent = sent or sorted((attempt for attempt in attempts if attempt.start >= since), key=start_time)
-        normal_s = max(success.seconds for success in successes[max(0, index - _LATENCY_SAMPLES) : index])
-        first, last = (bisect_left(sent, moment, key=start_time) for moment in (earlier.end, later.end - normal_s))
-        if unanswered := sent[first:last]:
-            observer_pause_s = max(attempt.start - attempt.planned for attempt in unanswered)
-            longest = max(longest, unanswered[-1].start - unanswered[0].start - normal_s - observer_pause_s)
-    return longest if longest >= _SHORTEST_STALL_S else 0.0
 
 
 def allow_for_gaps(bounds: Downtime, unobserved: Sequence[UnobservedPeriod]) -> Downtime:
@@ -209,8 +188,7 @@ def recovery_time_since(attempts: Sequence[Attempt], moment: Moment, fault: floa
             upper = max(upper, later.end - max(earlier.start, moment.earliest))
     if not relevant:
         upper = inf
-    all_successes = sorted((attempt for attempt in attempts if attempt.ok), key=end_time)
-    lower = max(lower, _longest_stall(relevant, all_successes, moment.latest))
+    lower = max(lower, longest_hang(attempts, moment.latest))
 
     failed_before = sum(attempt.failed and attempt.end < fault for attempt in attempts)
     return Downtime(lower, upper, outages, failed_before)

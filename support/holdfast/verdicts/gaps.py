@@ -1,4 +1,4 @@
-"""Finds the periods in which a probe had no success at all, and joins them into interruptions for the report.
+"""Finds the periods in which a probe had no success at all, because its requests failed or hung.
 
 `downtime.py` measures how long it takes until a service works for good. Here, any success ends a gap: a service that
 answers every other request has only short gaps.
@@ -7,16 +7,16 @@ answers every other request has only short gaps.
 from __future__ import annotations
 
 from bisect import bisect_left
-from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import dataclass, field, replace
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass, replace
 from math import inf
-from statistics import median
 
 from holdfast.verdicts.attempts import Attempt, end_time, start_time
-from holdfast.verdicts.downtime import STABLE_RECOVERY_S
 from holdfast.verdicts.unobserved import UnobservedPeriod, longest_observed_part
 
 MIN_NOTICEABLE_S = 0.5  # a shorter wait is jitter, and a shorter outage beside the longest shows only in the error rate
+
+_LATENCY_SAMPLES = 20  # the slowest of so many responses before a gap shows the usual latency
 
 
 @dataclass(frozen=True, slots=True)
@@ -28,6 +28,7 @@ class SuccessGap:
     start: float  # when the earlier success ended
     end: float
     failure_period: tuple[float, float] | None = None  # the period that `lower` measures; None if no request failed
+    has_hung: bool = False  # whether requests waited for its end, and then succeeded
 
 
 def find_success_gaps(
@@ -48,48 +49,53 @@ def find_success_gaps(
     finished = sorted((attempt for attempt in attempts if attempt.finished), key=start_time)
     starts = [attempt.start for attempt in finished]
     successes = sorted((attempt for attempt in finished if attempt.ok), key=end_time)
-    usual_latency = median(success.seconds for success in successes) if successes else inf
+
+    def bound(upper: float, start: float, end: float, next_success: int) -> SuccessGap:
+        first, last = bisect_left(starts, start), bisect_left(starts, end)
+        attempts = finished[first:last]
+        if end - start < MIN_NOTICEABLE_S and all(attempt.ok for attempt in attempts):
+            return SuccessGap(0.0, upper, start, end)
+        recent = successes[max(0, next_success - _LATENCY_SAMPLES) : next_success] or successes[-_LATENCY_SAMPLES:]
+        usual_latency = max((success.seconds for success in recent), default=inf)
+        # An observer that was held up records responses late, and then sends the requests that were due meanwhile.
+        delays = [min(attempt.start, end) - attempt.planned for attempt in finished[first : last + 1]]
+        return _bound_gap(attempts, usual_latency, max([0.0, *delays]), SuccessGap(0.0, upper, start, end))
 
     result = []
     last_worked = -inf  # the service is known to have worked at this time or later
     longest_ordinary = -inf
     gap_start = since
-    for success in successes:
+    for index, success in enumerate(successes):
         if success.end >= since:
-            started_in_gap = finished[bisect_left(starts, gap_start) : bisect_left(starts, success.end)]
             down_since = last_worked if last_worked > -inf else min(since, success.start)
-            upper = success.end - down_since
-            is_ordinary = only_notable and _is_ordinary(
-                started_in_gap, usual_latency, gap_start, success.end, unobserved
-            )
-            if not is_ordinary or upper > longest_ordinary:
-                result.append(_bound_gap(started_in_gap, usual_latency, upper, gap_start, success.end))
+            gap = bound(success.end - down_since, gap_start, success.end, index)
+            is_ordinary = only_notable and _is_ordinary(gap, unobserved)
+            if not is_ordinary or gap.upper > longest_ordinary:
+                result.append(gap)
             if is_ordinary:
-                longest_ordinary = max(longest_ordinary, upper)
+                longest_ordinary = max(longest_ordinary, gap.upper)
             gap_start = success.end
         last_worked = max(last_worked, success.earliest_effect_at)
 
-    after_last_success = finished[bisect_left(starts, gap_start) :]
-    if after_last_success:
-        result.append(_bound_gap(after_last_success, usual_latency, upper=inf, start=gap_start, end=inf))
+    if starts and starts[-1] >= gap_start:
+        result.append(bound(inf, gap_start, inf, len(successes)))
     elif unobserved and unobserved[-1].end > gap_start:  # the measurement never resumed
         end = unobserved[-1].end
         result.append(SuccessGap(0.0, end - last_worked, gap_start, end))
     return [_allowing_for(unobserved, gap) for gap in result] if unobserved else result
 
 
-def _is_ordinary(
-    attempts: Sequence[Attempt], usual_latency: float, start: float, end: float, unobserved: Sequence[UnobservedPeriod]
-) -> bool:
-    """Return whether the time between two successes was observed, and none of its `attempts` failed or hung."""
-    for attempt in attempts:
-        if not attempt.ok or _has_hung(attempt, usual_latency, end):
-            return False
-    return not unobserved or not any(period.start < end and start < period.end for period in unobserved)
+def longest_hang(attempts: Iterable[Attempt], since: float) -> float:
+    """Return a lower bound on the longest time for which all requests waited, before they succeeded after all."""
+    gaps = find_success_gaps(attempts, since, only_notable=True)
+    return max((gap.lower for gap in gaps if gap.has_hung), default=0.0)
 
 
-def _has_hung(success: Attempt, usual_latency: float, until: float) -> bool:
-    return until - _response_due_at(success, usual_latency) >= MIN_NOTICEABLE_S
+def _is_ordinary(gap: SuccessGap, unobserved: Sequence[UnobservedPeriod]) -> bool:
+    """Return whether the gap was observed, and no request failed or hung in it."""
+    if gap.failure_period or gap.has_hung:
+        return False
+    return not any(period.start < gap.end and gap.start < period.end for period in unobserved)
 
 
 def _response_due_at(attempt: Attempt, usual_latency: float) -> float:
@@ -106,20 +112,31 @@ def _allowing_for(unobserved: Sequence[UnobservedPeriod], gap: SuccessGap) -> Su
     return gap
 
 
-def _bound_gap(attempts: Sequence[Attempt], usual_latency: float, upper: float, start: float, end: float) -> SuccessGap:
-    """Work out how long the service was certainly down between two successes, at the times `start` and `end`.
+def _bound_gap(
+    attempts: Sequence[Attempt], usual_latency: float, observer_delay_s: float, gap: SuccessGap
+) -> SuccessGap:
+    """Return the gap with the time for which the service was certainly down. `attempts` started in the gap.
 
-    `attempts` are the requests that started in between. The service was down from when the first response was due until
-    the last failure started, or until hanging requests completed. `upper` is passed on as the upper bound.
+    That is from when the first response was due until the last failure started, or until the service began to
+    answer the hanging requests.
     """
-    hung = [attempt for attempt in attempts if attempt.ok and _has_hung(attempt, usual_latency, end)]
+    hung_until = gap.end - observer_delay_s - usual_latency
+    hung = [
+        attempt
+        for attempt in attempts
+        if attempt.ok and hung_until - _response_due_at(attempt, usual_latency) >= MIN_NOTICEABLE_S
+    ]
     failures = [attempt for attempt in attempts if not attempt.ok]
     if not hung and not failures:
-        return SuccessGap(0.0, upper, start, end)
+        return gap
     certain_from = min(min(attempt.end, _response_due_at(attempt, usual_latency)) for attempt in hung + failures)
-    certain_until = end if hung else failures[-1].start
-    failing = (certain_from, certain_until) if failures else None
-    return SuccessGap(max(0.0, certain_until - certain_from), upper, start, end, failing)
+    certain_until = hung_until if hung else failures[-1].start
+    return replace(
+        gap,
+        lower=max(0.0, certain_until - certain_from),
+        failure_period=(certain_from, certain_until) if failures else None,
+        has_hung=bool(hung),
+    )
 
 
 def longest_success_gap(probe_gaps: Sequence[SuccessGap]) -> SuccessGap:
@@ -130,72 +147,3 @@ def longest_success_gap(probe_gaps: Sequence[SuccessGap]) -> SuccessGap:
     """
     worst = max(probe_gaps, key=lambda gap: (gap.lower, gap.upper))
     return SuccessGap(worst.lower, max(gap.upper for gap in probe_gaps), worst.start, worst.end)
-
-
-@dataclass(slots=True)
-class ServiceInterruption:
-    """An outage as a customer would count it: gaps at one endpoint that are less than STABLE_RECOVERY_S apart."""
-
-    start: float
-    end: float
-    gaps: list[SuccessGap] = field(default_factory=list)
-    probes: set[str] = field(default_factory=set)
-    unobserved: Sequence[UnobservedPeriod] = ()
-
-    @property
-    def failure_period(self) -> tuple[float, float] | None:
-        """The period in which requests certainly failed, or None if they only hung."""
-        periods = [gap.failure_period for gap in self.gaps if gap.failure_period]
-        if not periods:
-            return None
-        return min(start for start, _ in periods), max(end for _, end in periods)
-
-    @property
-    def bounds(self) -> SuccessGap:
-        """The lower and upper bound of the interruption's duration.
-
-        It is the time from the first failed request to the last, or the longest wait for a response if that is longer.
-        """
-        worst = longest_success_gap(self.gaps)
-        lower, upper = worst.lower, worst.upper
-        failing = self.failure_period
-        if failing:
-            first_failure, last_failure = failing
-            lower = max(lower, longest_observed_part(first_failure, last_failure, self.unobserved))
-            if upper < inf:
-                failing_gaps = [gap for gap in self.gaps if gap.failure_period]
-                last_success = min(gap.end - gap.upper for gap in failing_gaps)
-                upper = max(upper, max(gap.end for gap in failing_gaps) - last_success)
-        return SuccessGap(lower, upper, self.start, self.end)
-
-    @property
-    def is_noticeable(self) -> bool:
-        """Whether the interruption lasted at least 0.5 s or never ended, which makes it worth listing in
-        the report.
-        """
-        return self.bounds.lower >= MIN_NOTICEABLE_S or self.end == inf
-
-    def overlaps(self, start: float, end: float) -> bool:
-        """Return whether the interruption overlaps this period."""
-        return self.start < end and start < self.end
-
-
-def find_interruptions(
-    gaps_by_probe: Mapping[str, Sequence[SuccessGap]], unobserved: Sequence[UnobservedPeriod] = ()
-) -> list[ServiceInterruption]:
-    """Merge the periods of failed or hanging requests at one endpoint into service interruptions, in time order.
-
-    `gaps_by_probe` has the periods that each traffic generator saw. Periods less than 5 s apart are merged.
-    """
-    bad_gaps: list[tuple[str, SuccessGap]] = []
-    for probe, probe_gaps in gaps_by_probe.items():
-        bad_gaps.extend((probe, gap) for gap in probe_gaps if gap.failure_period or gap.lower)
-    interruptions: list[ServiceInterruption] = []
-    for probe, gap in sorted(bad_gaps, key=lambda entry: entry[1].start):
-        if not interruptions or gap.start - interruptions[-1].end >= STABLE_RECOVERY_S:
-            interruptions.append(ServiceInterruption(gap.start, gap.end, unobserved=unobserved))
-        current = interruptions[-1]
-        current.end = max(current.end, gap.end)
-        current.gaps.append(gap)
-        current.probes.add(probe)
-    return interruptions

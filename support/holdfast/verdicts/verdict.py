@@ -24,7 +24,6 @@ from holdfast.verdicts.downtime import (
     allow_for_gaps,
     downtime,
     find_relapses,
-    longest_gap,
     recovery_time_since,
 )
 from holdfast.verdicts.evidence import MIN_BASELINE
@@ -270,7 +269,6 @@ class ServiceStatistics:
     failed: int
     p50: float  # of the successes
     p95: float
-    longest_gap: float  # without any success
     errors: Mapping[str, int]  # error message -> count
     latencies: Sequence[float] = ()  # the sorted latencies of the successes, each repeated by its `Attempt.weight`
     # The requests that slow phases left out, estimated from those that were sent in these phases.
@@ -287,13 +285,11 @@ def compute_service_statistics(attempts: Sequence[Attempt], since: float, until:
     for success in successes:
         latencies.extend([success.seconds] * max(1, round(success.weight)))
     latencies.sort()
-    last_end = max((attempt.end for attempt in in_window), default=until)
     return ServiceStatistics(
         attempts=len(in_window),
         failed=len(failures),
         p50=percentile(latencies, 0.5),
         p95=percentile(latencies, 0.95),
-        longest_gap=longest_gap(in_window, since, last_end).seconds,
         errors=dict(Counter(failure.error for failure in failures)),
         latencies=latencies,
         failed_unsent=sum(failure.weight - 1 for failure in failures),

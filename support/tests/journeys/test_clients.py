@@ -253,7 +253,7 @@ def test_a_slow_run_of_a_client_is_no_outage():
     attempts.append(Attempt("client", 20, 20, 20, 23.0, "ok", client_s=3.0))
     assert longest_success_gap(find_success_gaps(attempts, 0)).lower == 0
     attempts[-1].client_s = 1.0
-    assert longest_success_gap(find_success_gaps(attempts, 0)).lower == 2
+    assert longest_success_gap(find_success_gaps(attempts, 0)).lower == 1.5
 
 
 class IndependentClient(threading.Thread):

@@ -88,7 +88,7 @@ def test_a_request_that_hangs_until_the_end_does_not_make_two_outages_of_one() -
     ends = {second: ("fail", second + 0.1) for second in range(2, 18)} | {10: ("ok", 18.5)}
     writes = [Attempt("w", at, at, at, ends.get(at, ("", at + 0.1))[1], ends.get(at, ("ok",))[0]) for at in range(25)]
     assert [(gap.lower, gap.upper) for gap in find_success_gaps(writes, 1.5) if gap.lower] == [
-        pytest.approx((16.0, 17.1))
+        pytest.approx((15.9, 17.1))
     ]
 
 

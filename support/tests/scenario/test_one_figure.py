@@ -207,7 +207,7 @@ def test_one_slow_response_among_fast_ones_is_not_an_outage():
 
 def test_requests_that_all_hang_are_an_outage():
     seen = longest_success_gap(find_success_gaps(slow(attempts(SALES), 40, 3), FAULT))
-    assert (seen.lower, seen.upper) == pytest.approx((2.95, 3.1))
+    assert (seen.lower, seen.upper) == pytest.approx((2.9, 3.1))
 
 
 def test_a_loss_without_a_failed_request_is_no_outage(report):

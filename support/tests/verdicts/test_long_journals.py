@@ -15,7 +15,8 @@ from holdfast.scenario.judging.outages import longest_gaps, unreported_outages
 from holdfast.scenario.judging.timeline import build_timeline
 from holdfast.scenario.traffic import Traffic
 from holdfast.verdicts.attempts import Attempt, Journal
-from holdfast.verdicts.gaps import find_interruptions, find_success_gaps, longest_success_gap
+from holdfast.verdicts.gaps import find_success_gaps, longest_success_gap
+from holdfast.verdicts.interruptions import find_interruptions
 from holdfast.verdicts.unobserved import UnobservedPeriod
 from holdfast.verdicts.verdict import measure
 from support.tests.controls.control import fake

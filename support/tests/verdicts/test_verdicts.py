@@ -120,7 +120,6 @@ def test_statistics_cover_the_requests_in_a_time_window() -> None:
     assert seen.attempts == 401
     assert seen.failed == 100
     assert (seen.failed, seen.attempts) == (100, 401)
-    assert seen.longest_gap == pytest.approx(5.05)
     assert seen.p95 == pytest.approx(0.01)
     assert compute_service_statistics([], 0, 1).attempts == 0
 

@@ -13,14 +13,8 @@ from holdfast.scenario.traffic import Traffic, Writers
 from holdfast.scenario.traffic.results import ReportedOutages
 from holdfast.verdicts.attempts import Attempt, Journal, start_time
 from holdfast.verdicts.downtime import format_downtime
-from holdfast.verdicts.gaps import (
-    MIN_NOTICEABLE_S,
-    ServiceInterruption,
-    SuccessGap,
-    find_interruptions,
-    find_success_gaps,
-    longest_success_gap,
-)
+from holdfast.verdicts.gaps import MIN_NOTICEABLE_S, SuccessGap, find_success_gaps, longest_success_gap
+from holdfast.verdicts.interruptions import ServiceInterruption, find_interruptions
 from holdfast.verdicts.own_load import find_self_inflicted_failures
 
 _Period = tuple[float, float]  # start and end

@@ -12,8 +12,8 @@ scenario:
   ended_at: 10.972
 downtime:
   1.0:
-    verdict: inconclusive
-    bounds: [0.5904, 2.1047]
+    verdict: broken
+    bounds: [1.6483, 2.1047]
     successes: [354, 948]
     measured: [0.0004, 10.3955]
     warm_up_ended: 3.6
@@ -21,9 +21,9 @@ downtime:
     gave_up: false
     stopped: false
     rate_requests: [200 at 0.00, 0 at 2.40, 200 dense at 3.60, 0 at 10.40]
-  1.348:
+  1.9:
     verdict: inconclusive
-    bounds: [0.5904, 2.1047]
+    bounds: [1.6483, 2.1047]
     successes: [354, 948]
     measured: [0.0004, 10.3955]
     warm_up_ended: 3.6
@@ -33,7 +33,7 @@ downtime:
     rate_requests: [200 at 0.00, 0 at 2.40, 200 dense at 3.60, 0 at 10.40]
   30.0:
     verdict: kept
-    bounds: [0.5904, 2.1047]
+    bounds: [1.6483, 2.1047]
     successes: [354, 948]
     measured: [0.0004, 10.3955]
     warm_up_ended: 3.6
