@@ -42,6 +42,13 @@ def test_a_target_with_enough_capacity_soon_gets_the_planned_rate(latency, full_
     assert not journal.is_slow
 
 
+def test_a_batch_that_takes_over_a_second_is_sent_only_twice():
+    journal = simulate(Queue(lambda _: 1), 20, 10, slow_start=True)
+    assert [attempt.start for attempt in journal.attempts()[:6]] == pytest.approx([0, 1, 2, 2, 4, 4], abs=0.05)
+    assert journal.attempts()[6].start < 9 < journal.attempts()[8].start
+    assert journal.planned_rates[PAGE] == pytest.approx(0.4, rel=0.02)
+
+
 def test_a_slow_first_second_does_not_lower_the_rate():
     assert not simulate(Queue(lambda now: 5 if now < 1.5 else 500), 8, slow_start=True).is_slow
 

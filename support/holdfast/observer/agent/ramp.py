@@ -10,11 +10,12 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Awaitable, Callable, Mapping
 from math import inf
-from statistics import median
+from statistics import median_low
 
 PEAK_SHARE = 0.7  # of the measured capacity: the most that holdfast uses
 STEADY_SHARE = 0.4  # of a slow target's capacity, so that the traffic still fits when one of two pods is lost
 _ROUNDS = 3  # their median counts, so one cold cache or one stall decides nothing
+_SLOW_ROUNDS = 2  # enough if they take _CONFIRM_S; the faster one counts
 _LEAST_GAIN = 1.25  # factor by which a doubled batch must raise the throughput
 _CONFIRM_S = 2.0  # how long a batch size must bring no gain before the target counts as saturated
 _TOLERATED_FAILURES = 1  # failed rounds at one batch size
@@ -71,7 +72,7 @@ class Ramp:
         Return the time at which the next request is due. `wait_until` sleeps until a given time, and returns False if
         the run was stopped. On average, no more than `allowed_rate()` requests are sent per second.
         """
-        due = now()
+        due = self._stage_start = now()
         while not self._finished.is_set():
             load, succeeded = 0.0, True
             for name, rate in self._rates.items():
@@ -110,13 +111,14 @@ class Ramp:
     def _record_round(self, load: float, now: float) -> None:
         """Record one measurement of `load`: the fraction of the target's capacity that the planned rate would use.
 
-        After three measurements, double the number of concurrent requests. End the ramp-up instead if the planned rate
+        After enough measurements, double the number of concurrent requests. End the ramp-up instead if the planned rate
         already fits, or if more concurrency no longer raises the throughput.
         """
         self._loads.append(load)
-        if len(self._loads) < _ROUNDS:
+        has_lasted = now - self._stage_start >= _CONFIRM_S
+        if len(self._loads) < (_SLOW_ROUNDS if has_lasted else _ROUNDS):
             return
-        typical = median(self._loads[-_ROUNDS:])
+        typical = median_low(self._loads[-_ROUNDS:])
         if typical <= PEAK_SHARE or typical * _LEAST_GAIN <= self._load:
             self._load, self.concurrency = typical, self._batch_size
             if typical <= PEAK_SHARE or 2 * self._batch_size > self._largest_batch:
@@ -124,5 +126,5 @@ class Ramp:
             else:
                 self._batch_size *= 2
                 self._loads, self._failures, self._stage_start = [], 0, now
-        elif now - self._stage_start >= _CONFIRM_S:
+        elif has_lasted:
             self.finish()
