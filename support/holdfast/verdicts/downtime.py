@@ -312,8 +312,10 @@ class Relapses:
     @property
     def are_ongoing(self) -> bool:
         """Whether failures have recurred many times, with too few successes since to show that they have stopped."""
-        required_streak = min(_MAX_REQUIRED_STREAK, _REQUIRED_STREAK_FACTOR * self.longest_streak)
-        return self.count >= _MIN_CONTINUING_RELAPSES and self.final_streak < required_streak
+        if self.count < 2 or self.failed < _MIN_CONTINUING_RELAPSES:
+            return False
+        factor = _REQUIRED_STREAK_FACTOR if self.count >= _MIN_CONTINUING_RELAPSES else 1
+        return self.final_streak < min(_MAX_REQUIRED_STREAK, factor * self.longest_streak)
 
     def extend_downtime(self, bounds: Downtime, since: Moment | None) -> Downtime:
         """Return the downtime bounds, extended to cover the failures that recurred after the first recovery.

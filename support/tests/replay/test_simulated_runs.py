@@ -18,9 +18,9 @@ def test_a_slow_website_that_is_down_too_long_breaks_the_promise():
 
 
 @pytest.mark.parametrize("seed", range(10))
-def test_one_bad_pod_of_four_never_passes_on_a_slow_website(seed):
+def test_one_bad_pod_of_four_breaks_the_promise_on_a_slow_website(seed):
     verdict, _ = simulate(SLOW, "one bad pod of 4", seed)
-    assert not verdict.kept
+    assert verdict.kind == "broken"
 
 
 @pytest.mark.parametrize("seed", range(5))
