@@ -5,12 +5,13 @@ A sample covers a period of time, so slow traffic needs fewer requests. It is ne
 
 from __future__ import annotations
 
-from math import ceil, comb, log
+from math import ceil, comb, log, sqrt
 
 MIN_BASELINE = 5  # successes before a fault, which show that the service works
 
 _MISS_CHANCE = 0.01  # that a sample reaches every instance but the faulty one
 _SIGNIFICANCE = 0.05
+_Z = 1.96  # the standard deviations of a 95 % confidence interval
 _FULL_SAMPLE = 1000  # requests from which a measured error rate is taken as it is
 
 
@@ -22,6 +23,13 @@ def requests_to_reach(instances: int) -> int:
 def excluded_failure_rate(successes: int) -> float:
     """Return the lowest share of failing requests that so many successes in a row rule out, with 95 % confidence."""
     return float(1 - _SIGNIFICANCE ** (1 / successes))
+
+
+def failure_rate_range(failed: int, requests: int) -> tuple[float, float]:
+    """Return the 95 % confidence interval of the share of failing requests (Wilson's score interval)."""
+    centre = failed + _Z**2 / 2
+    spread = _Z * sqrt(failed * (requests - failed) / requests + _Z**2 / 4)
+    return max(0.0, centre - spread) / (requests + _Z**2), (centre + spread) / (requests + _Z**2)
 
 
 def may_be_chance(failed: int, requests: int, allowed_share: float) -> bool:

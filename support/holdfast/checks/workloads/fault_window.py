@@ -23,6 +23,7 @@ from holdfast.scenario.traffic import Traffic
 from holdfast.scenario.world import World
 from holdfast.verdicts.attempts import Attempt
 from holdfast.verdicts.downtime import downtime
+from holdfast.verdicts.evidence import failure_rate_range
 
 _PROXY_UPDATE_S = 2.0  # seconds until proxies have dropped a pod that is gone: kube-proxy takes up to 1, Traefik 2
 _ROLLOUT_TIMEOUT_S = 300.0  # seconds for a rollout and the grace periods of its pods: the longest that is promised
@@ -67,8 +68,19 @@ def measure_window(traffic: Traffic, attempts: Sequence[Attempt], since: float, 
         ("requests meanwhile", f"{len(starts)}, of {needed} that are needed"),
         ("longest pause between two", f"{max(pauses) * 1000:.0f} ms"),
     ]
+    if steady := [attempt for attempt in attempts if not attempt.extra and since <= attempt.start <= until]:
+        rows.append(("steady requests that failed meanwhile", _describe_failure_rate(steady)))
     attach_table("While the fault was in effect", ["figure", "value"], rows)
     return FaultWindow(len(starts), until - since, unobserved_s, needed, traffic.rate_limit())
+
+
+def _describe_failure_rate(attempts: Sequence[Attempt]) -> str:
+    failed = sum(not attempt.ok for attempt in attempts)
+    lowest, highest = failure_rate_range(failed, len(attempts))
+    return (
+        f"{failed} of {len(attempts)}, or {100 * failed / len(attempts):.1f} % "
+        f"({100 * lowest:.1f} to {100 * highest:.1f} % with 95 % confidence)"
+    )
 
 
 def await_end(world: World) -> float:

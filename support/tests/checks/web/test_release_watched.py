@@ -206,6 +206,16 @@ def test_too_few_requests_while_the_fault_is_in_effect_are_never_green(matcher: 
         matcher.matches(seen_with(40.0, pause=0.5))
 
 
+def test_the_report_has_the_error_rate_of_the_faults_own_period(monkeypatch: pytest.MonkeyPatch) -> None:
+    rows: dict[str, str] = {}
+    monkeypatch.setattr(fault_window, "attach_table", lambda title, header, shown: rows.update(shown))
+    made = attempts("sales")
+    for attempt in made:
+        attempt.outcome = "fail" if 31.05 < attempt.start < 31.55 else "ok"
+    fault_window.measure_window(customers(made), made, 30.05, 40.05)
+    assert rows["steady requests that failed meanwhile"] == "5 of 100, or 5.0 % (2.2 to 11.2 % with 95 % confidence)"
+
+
 def test_a_failed_request_counts_however_small_the_sample() -> None:
     assert not served.has_error_rate_at_most(0).matches(seen_with(32.0, failed=1))
 
