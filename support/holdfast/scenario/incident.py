@@ -118,9 +118,7 @@ class Incident:
         self.ready_pods_before = {name: system.parts.ready_pods(name) for name in system.profile.workloads}
         self.affected_pods = hit or ([self.primary] if self.primary else [])
         runs = self.traffic.running_probes.own_runs
-        # Check the health early only in general scenarios. A system plugin's own health check may have side
-        # effects, such as closing a circuit breaker.
-        if system.subject:
+        if system.has_passive_health_check:
             self.traffic.fault_watch.on_recovered = fault_injector.poll_health
         self.traffic.raise_rate_for_fault()
         self.injection = fault_injector.inject(fault, runs, self.affected_pods, alongside=alongside)

@@ -90,6 +90,7 @@ class Story(Members):
         patch.setattr(postgres_ledger, "read_test_rows", self._stored)
         self.world: Any = build_world(Recording(), self, written(folder, ORDERS))
         self.world.suite.limits, self.world.installation.subject = Limits(), STORE
+        self.world.installation.has_passive_health_check = True
         self.world.traffic = Writers(Run(lambda: self.away), "ledger", DIRECT)  # type: ignore[arg-type]
 
     def _sleep(self, seconds: float) -> None:
@@ -156,6 +157,14 @@ def test_health_checks_during_a_step_count_towards_the_stable_period(story: Stor
     assert len([at for at in story.looks if at >= ended - 5]) >= 11
 
 
+def test_the_time_of_a_short_step_counts_towards_the_stable_period(story: Story) -> None:
+    story.missing = lambda at: 4 <= at < 21
+    green(story)
+    story._sleep(2)
+    story.clean_up()
+    assert 21 + 5 <= story.time <= 21 + 6
+
+
 @pytest.mark.parametrize("bad", [(22.0, 23.0), (4.0, 21.0)], ids=["a relapse", "a late member"])
 def test_the_stable_period_starts_after_the_last_failed_health_check(story: Story, bad: tuple[float, float]) -> None:
     story.missing = lambda at: bad[0] <= at < bad[1]
@@ -190,7 +199,7 @@ def test_the_stable_period_restarts_after(story: Story, meanwhile: Callable[[Sto
 
 
 def test_a_plugins_health_check_is_not_run_between_steps(story: Story) -> None:
-    story.world.installation.subject = ""
+    story.world.installation.has_passive_health_check = False
     ended = green(story)
     assert story.looks == []
     story.clean_up()

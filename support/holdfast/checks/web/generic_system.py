@@ -14,6 +14,7 @@ class GenericSystem(SiteInstallation):
     """An installation whose traffic is defined by the profile's `web` section."""
 
     version_setting: ClassVar[str] = ""  # no variable passes a version to its pods
+    has_passive_health_check: ClassVar[bool] = True
 
     @property
     def is_website(self) -> bool:

@@ -25,8 +25,9 @@ from holdfast.scenario.world import RETRIED_ERRORS, World
 
 _MIN_WAIT_S = 2.0  # even a system whose time is up is polled for this long
 _HEALTH_CHECK_TIMEOUT_S = 5.0
-_POLL_INTERVAL_S = 0.5  # as in any wait whose polls are cheap
-_STALE_AFTER_S = 5.0  # after this long without a health check, the earlier ones no longer count
+_MIN_POLL_INTERVAL_S, _MAX_POLL_INTERVAL_S = 0.5, 2.0
+_PAUSE_FACTOR = 2  # times the duration of a health check, which may request a page of a slow website
+_STALE_AFTER_S = 3.0  # after this long without a health check, the earlier ones no longer count
 
 HealthReader = Callable[[Deadline], SystemHealth]
 
@@ -40,21 +41,22 @@ class RecoveryTracker:
     _faults_ended_at: float = inf  # infinite while a fault has yet to be reverted
     _changes_when_faults_ended: int = 0
     _clean_ups_at_fault: int = 0
-    _healthy_for_s: float | None = None  # None unless the latest health check passed
+    _healthy_since: float = inf  # infinite unless the latest health check passed
     _last_check_at: float = -inf
+    _next_check_at: float = -inf
 
     def record_fault_start(self) -> None:
         """Reset the recovery state because a new fault begins. Earlier health checks and timeouts are forgotten."""
         self.missed_limit_s = 0.0
         self._faults_ended_at = inf
-        self._healthy_for_s = None
+        self._healthy_since = inf
         self._clean_ups_at_fault = self.world.clean_ups.registered
 
     def record_faults_ended(self) -> None:
         """Record that holdfast has no fault left to revert."""
         self._faults_ended_at = SYSTEM_CLOCK.now()
         self._changes_when_faults_ended = self._count_changes()
-        self._healthy_for_s = None
+        self._healthy_since = inf
 
     def _is_undisturbed(self) -> bool:
         """Return whether all faults have ended and holdfast has not changed the cluster since.
@@ -127,32 +129,29 @@ class RecoveryTracker:
     def poll_health(self, read_health: HealthReader) -> None:
         """Make one health check, if one is due, while a step waits for something else. Its result fails no step."""
         started_at = SYSTEM_CLOCK.now()
-        if started_at < self._last_check_at + _POLL_INTERVAL_S or not self._is_undisturbed():
+        if started_at < self._next_check_at or not self._is_undisturbed():
             return
-        healthy_for_s = self._take_healthy_time()
-        is_healthy = False
+        healthy_since = self._take_healthy_since()
         with suppress(*RETRIED_ERRORS):
-            is_healthy = not read_health(Deadline(_HEALTH_CHECK_TIMEOUT_S)).problems
-        if is_healthy and healthy_for_s is not None:
-            # Only the planned interval counts, and not the real one: checks that are further apart prove less.
-            self._healthy_for_s = healthy_for_s + _POLL_INTERVAL_S + SYSTEM_CLOCK.now() - started_at
-        elif is_healthy:
-            self._healthy_for_s = 0.0
+            if not read_health(Deadline(_HEALTH_CHECK_TIMEOUT_S)).problems:
+                self._healthy_since = min(healthy_since, SYSTEM_CLOCK.now())
         self._last_check_at = SYSTEM_CLOCK.now()
+        pause_s = min(_MAX_POLL_INTERVAL_S, _PAUSE_FACTOR * (self._last_check_at - started_at))
+        self._next_check_at = self._last_check_at + max(_MIN_POLL_INTERVAL_S, pause_s)
 
     def stays_healthy(self, read_health: HealthReader, seconds: float) -> bool:
         """Return whether the system stays healthy for this long, counting the health checks made during steps.
 
         At least one more check is made. Without a recent successful check, return False at once.
         """
-        healthy_for_s = self._take_healthy_time()
-        if healthy_for_s is None:
+        healthy_since = self._take_healthy_since()
+        if healthy_since == inf:
             return False
         try:
             throughout(
                 read_health,
                 is_fully_recovered(),
-                max(0.0, seconds - healthy_for_s),
+                max(0.0, healthy_since + seconds - SYSTEM_CLOCK.now()),
                 "The system did not stay healthy",
                 clock=SYSTEM_CLOCK,
             )
@@ -160,12 +159,11 @@ class RecoveryTracker:
             return False
         return True
 
-    def _take_healthy_time(self) -> float | None:
-        """Return the seconds for which health checks have passed in a row, and reset that counter.
+    def _take_healthy_since(self) -> float:
+        """Return the time since which every health check has passed, and forget it.
 
-        Return None if the last check failed or is too old, or if holdfast has changed the cluster since the fault.
+        It is infinite if the last check failed or is too old, or if holdfast has changed the cluster since the fault.
         """
-        healthy_for_s = self._healthy_for_s
-        self._healthy_for_s = None
+        healthy_since, self._healthy_since = self._healthy_since, inf
         is_recent = SYSTEM_CLOCK.now() - self._last_check_at <= _STALE_AFTER_S
-        return healthy_for_s if is_recent and self._is_undisturbed() else None
+        return healthy_since if is_recent and self._is_undisturbed() else inf

@@ -63,6 +63,8 @@ class Installation:
     recovery_promise_id: ClassVar[str] = ""
     # How long the system must stay healthy before the next scenario. One good poll may fall between two bad ones.
     stable_period_s: ClassVar[float] = 5.0
+    # Whether `client_errors` may run while a step measures the recovery. Not if it can close a circuit breaker.
+    has_passive_health_check: ClassVar[bool] = False
 
     _original: Self | None = None  # set on the views that `seen_from` returns
 

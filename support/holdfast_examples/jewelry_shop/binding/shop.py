@@ -47,6 +47,7 @@ class Shop(OnPostgresAndRedis, ReportsVersions):
 
     reasons = {**Installation.reasons, **REASONS}  # noqa: RUF012 (as in its base)
     recovery_promise_id = "JS-1152"
+    has_passive_health_check = True
 
     def __init__(self, world: World) -> None:
         super().__init__(world)
