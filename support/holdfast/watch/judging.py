@@ -124,7 +124,10 @@ def _require_resolution(journal: Journal, limit: float) -> None:
     interval_s = 1 / max(journal.planned_rates.values())
     if interval_s > max(limit, _TOLERATED_PAUSE_S):
         headline = f"Requests were {interval_s:.1f} s apart, so an outage of over {limit:g} s may have been missed."
-        remedy = "Allow more requests, with `most_per_second` or a client's `at_once`, or raise the limit on downtime."
+        remedy = (
+            "Send more requests, with the website's `rate`, a higher `most_per_second` or a client's `at_once`. "
+            "Or raise the limit on downtime."
+        )
         raise Unknown(Explanation(headline, remedies=[remedy]))
 
 

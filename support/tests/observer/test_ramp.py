@@ -1,6 +1,6 @@
 """The slow start of the observer's real run, against modelled targets on a simulated clock."""
 
-from itertools import pairwise
+from itertools import count, pairwise
 
 import pytest
 
@@ -42,11 +42,19 @@ def test_a_target_with_enough_capacity_soon_gets_the_planned_rate(latency, full_
     assert not journal.is_slow
 
 
-def test_a_batch_that_takes_over_a_second_is_sent_only_twice():
-    journal = simulate(Queue(lambda _: 1), 20, 10, slow_start=True)
-    assert [attempt.start for attempt in journal.attempts()[:6]] == pytest.approx([0, 1, 2, 2, 4, 4], abs=0.05)
-    assert journal.attempts()[6].start < 9 < journal.attempts()[8].start
-    assert journal.planned_rates[PAGE] == pytest.approx(0.4, rel=0.02)
+@pytest.mark.parametrize("unlucky_batches", [0, 3])
+def test_two_slow_pods_are_measured_quickly_even_if_some_batches_land_on_one(unlucky_batches):
+    pods, requests = [Queue(lambda _: 1.25), Queue(lambda _: 1.25)], count()
+
+    def balance(now):
+        number = next(requests)
+        return pods[0 if number < 3 + 2 * unlucky_batches else number % 2](now)
+
+    journal = simulate(balance, 20, 10, slow_start=True)
+    assert journal.planned_rates[PAGE] == pytest.approx(0.4 * 2.5, rel=0.02)
+    starts = [attempt.start for attempt in journal.attempts()]
+    last_batch_at = max(later for earlier, later in pairwise(starts) if later - earlier < 0.01)
+    assert last_batch_at < 7 + unlucky_batches
 
 
 def test_a_slow_first_second_does_not_lower_the_rate():

@@ -10,14 +10,14 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Awaitable, Callable, Mapping
 from math import inf
-from statistics import median_low
+from statistics import median
 
 PEAK_SHARE = 0.7  # of the measured capacity: the most that holdfast uses
 STEADY_SHARE = 0.4  # of a slow target's capacity, so that the traffic still fits when one of two pods is lost
 _ROUNDS = 3  # their median counts, so one cold cache or one stall decides nothing
-_SLOW_ROUNDS = 2  # enough if they take _CONFIRM_S; the faster one counts
 _LEAST_GAIN = 1.25  # factor by which a doubled batch must raise the throughput
 _CONFIRM_S = 2.0  # how long a batch size must bring no gain before the target counts as saturated
+_CONFIRM_REQUESTS = 8  # and over how many requests: a small batch may land on one pod by chance
 _TOLERATED_FAILURES = 1  # failed rounds at one batch size
 _LARGEST_BATCH = 64
 
@@ -116,9 +116,14 @@ class Ramp:
         """
         self._loads.append(load)
         has_lasted = now - self._stage_start >= _CONFIRM_S
-        if len(self._loads) < (_SLOW_ROUNDS if has_lasted else _ROUNDS):
+        rounds = len(self._loads)
+        requests = rounds * self._batch_size
+        if has_lasted and rounds > 1 and requests <= _CONFIRM_REQUESTS:  # more such slow rounds would take too long
+            typical = min(self._loads)
+        elif rounds >= _ROUNDS:
+            typical = median(self._loads[-_ROUNDS:])
+        else:
             return
-        typical = median_low(self._loads[-_ROUNDS:])
         if typical <= PEAK_SHARE or typical * _LEAST_GAIN <= self._load:
             self._load, self.concurrency = typical, self._batch_size
             if typical <= PEAK_SHARE or 2 * self._batch_size > self._largest_batch:
@@ -126,5 +131,5 @@ class Ramp:
             else:
                 self._batch_size *= 2
                 self._loads, self._failures, self._stage_start = [], 0, now
-        elif has_lasted:
+        elif has_lasted and requests >= _CONFIRM_REQUESTS:
             self.finish()
