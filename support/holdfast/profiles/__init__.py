@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import pickle
 from collections.abc import Iterable
+from functools import lru_cache
 from itertools import chain, islice
 from pathlib import Path
 from typing import Any
@@ -65,12 +67,18 @@ def load_profile(name: str) -> Profile:
         own_errors,
     )
     try:
-        profile = Profile.model_validate(body)
+        profile = _validate(pickle.dumps(body))
     except ValidationError as error:
         raise _invalid_profile_error(file, chain(describe_errors(error, Profile), other_errors)) from error
     if errors := list(islice(chain(other_errors, limit_type_errors(profile.limits)), MAX_REPORTED_ERRORS + 1)):
         raise _invalid_profile_error(file, errors)
     return profile.model_copy(update={"own": profile.own | own_flags})
+
+
+@lru_cache(maxsize=16)
+def _validate(pickled_body: bytes) -> Profile:
+    """Validate a raw profile, which is pickled to make it hashable. One command loads its profiles about ten times."""
+    return Profile.model_validate(pickle.loads(pickled_body))  # noqa: S301 (this process has pickled it)
 
 
 def _mistakes_in_promises(body: Any) -> Iterable[str]:

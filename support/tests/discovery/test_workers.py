@@ -67,6 +67,7 @@ def test_with_a_job_the_check_says_that_the_workers_would_be_stopped(tmp_path):
     site = found.profile.site
     actions = {"exports": Action(post="/{id}", confirmed_by="looks"), "looks": Action(get="/{id}")}
     background = site.background.model_copy(update={"job": "exports", "running": "looks"})
-    found.profile.web["web site"] = site.model_copy(update={"actions": actions, "background": background})
+    with_job = site.model_copy(update={"actions": actions, "background": background})
+    found.profile = found.profile.model_copy(update={"web": {**found.profile.web, "web site": with_job}})
     assert found.would_run.count("WB-115") == 2
     assert "tasks: pods of tasks" in found.checked.disruption_lines
