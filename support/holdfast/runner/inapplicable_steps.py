@@ -18,7 +18,7 @@ from holdfast.language import vocabulary
 from holdfast.language.own_steps import meaning_of, readings_of, registry
 from holdfast.language.step_faults import undeclared_fault_errors
 from holdfast.language.traffic_plan import mistakes_in, plan_of
-from holdfast.language.vocabulary import StepScope
+from holdfast.language.vocabulary import StepScope, WordsByType
 from holdfast.language.wording.reading import Reading, is_journey
 from holdfast.profiles import GENERAL_FOLDERS, Profile, known_profiles, profile_names
 from holdfast.profiles.limit_checks import whole_words
@@ -114,11 +114,11 @@ def _find_journey_errors(scenario: Any, targets: Sequence[_Target], step_registr
 class _Target:
     """What a feature tests. Without a profile only its systems are known, and `systems=None` means any system."""
 
-    def __init__(self, title: str, systems: Sequence[str] | None, profile: Profile | None) -> None:
+    def __init__(
+        self, title: str, systems: Sequence[str] | None, profile: Profile | None, words: WordsByType | None = None
+    ) -> None:
         self.title, self.systems, self.profile = title, systems, profile
-        nouns = [noun for noun in profile.nouns if len(profile.section(noun)) == 1] if profile else []
-        scope = StepScope([profile], (), nouns) if profile else replace(vocabulary.registered_scope(), systems=())
-        self.words = vocabulary.words_by_owner(scope)[""]
+        self.words = words or _general_words_of(profile)
 
     def skips(self, scenario: Any) -> bool:
         """Return whether the profile lacks something that the scenario's @needs tags require."""
@@ -159,6 +159,13 @@ class _Target:
         return present | dict.fromkeys(("website", "application", "customers"), bool(profile.web or profile.workloads))
 
 
+def _general_words_of(profile: Profile | None) -> WordsByType:
+    """Return the phrases that step parameters accept for a profile, apart from those of a system."""
+    nouns = [noun for noun in profile.nouns if len(profile.section(noun)) == 1] if profile else []
+    scope = StepScope([profile], (), nouns) if profile else replace(vocabulary.registered_scope(), systems=())
+    return vocabulary.words_by_owner(scope)[""]
+
+
 def _find_targets(selected_profiles: Mapping[str, Profile], file: str) -> list[_Target]:
     """Return the targets that a feature file would run against, or none if the run skips the file."""
     folder = system_of(file)
@@ -177,8 +184,13 @@ def _find_targets(selected_profiles: Mapping[str, Profile], file: str) -> list[_
     for name, profile in profiles.items():
         title = f"the profile {Path(name).name}"
         if profile.runs_per_entry(folder):
-            for entry in entries_tested_by(file, profile, profiles.values()):
-                targets.append(_Target(f"{entry} of {title}", (), narrow_profile(profile, entry)))
+            entries = list(entries_tested_by(file, profile, profiles.values()))
+            # A website keeps all workloads and stores, so one list of their phrases serves every website.
+            websites = (profile.web.keys() - profile.stores.keys()).intersection(entries)
+            website_words = _general_words_of(profile) if websites else None
+            for entry in entries:
+                words = website_words if entry in websites else None
+                targets.append(_Target(f"{entry} of {title}", (), narrow_profile(profile, entry), words))
         else:
             targets.append(_Target(title, [system.name for system in systems_in(profile.promises)], profile))
     systems: list[str] | None = None
