@@ -11,8 +11,6 @@ from typing import Any
 from allure_commons.utils import md5
 
 from holdfast.base.explanation import BEFORE, Detail, Explanation
-from holdfast.facts.folders import results_dir
-from holdfast.report.labels import history_id_of
 from holdfast.report.stored_explanation import explanation_in
 from holdfast.report.verdict import RED, read_raw_results
 
@@ -30,15 +28,6 @@ def config_digest_of(scenario: Any, platform_config: str) -> str:
     """Return a digest of the scenario's steps and the platform's configuration, to detect changes between attempts."""
     tables = [[row.cells for row in step.table] for step in scenario.all_steps if step.table]
     return str(md5(platform_config, *((step.name, step.text) for step in scenario.all_steps), tables))
-
-
-def settings_at_last_failure(scenario: Any) -> str | None:
-    """Return the settings that were recorded when this scenario last failed in this run's results folder.
-
-    Return None if its last attempt did not fail, or has no `SETTINGS_LABEL` label.
-    """
-    labels = read_failed_results(results_dir()).get(history_id_of(scenario), {}).get("labels", ())
-    return next((str(label.get("value", "")) for label in labels if label["name"] == SETTINGS_LABEL), None)
 
 
 def explain_flaky_pass(earlier: Mapping[str, Any] | None, config_digest: str) -> Explanation | str:

@@ -106,6 +106,11 @@ def flaky_pass_message(describe_platform: Callable[[], str]) -> Explanation | st
     return _active.listener.flaky_pass_message(describe_platform()) if _active is not None else ""
 
 
+def settings_at_last_failure(scenario: Any) -> str | None:
+    """Return the settings that were recorded when this scenario last failed in this run's results folder, if any."""
+    return _active.listener.settings_at_last_failure(scenario) if _active is not None else None
+
+
 def add_checked_promises(promises: Iterable[str]) -> None:
     """Count the running scenario's result for these promise ids, in addition to those in its tags."""
     if _active is not None:

@@ -204,6 +204,13 @@ class HoldfastListener(AllureListener):  # type: ignore[misc]
             return unstable_message(self._failed_attempts[history_id])
         return explain_flaky_pass(self._earlier_failures.get(history_id), self._config_digest)
 
+    def settings_at_last_failure(self, scenario: Any) -> str | None:
+        """Return the settings that were recorded when this scenario last failed, or None if there are none."""
+        history_id = history_id_of(scenario)
+        failure = self._failed_attempts.get(history_id) or self._earlier_failures.get(history_id, {})
+        labels = failure.get("labels", ())
+        return next((str(label.get("value", "")) for label in labels if label["name"] == SETTINGS_LABEL), None)
+
     def stop_scenario(self, scenario: Any) -> None:
         """Write a finished scenario's result, or drop it if the scenario was not selected."""
         self.close_scenario(scenario, scenario_outcome(scenario, self.clean_ups.take()))
@@ -218,8 +225,9 @@ class HoldfastListener(AllureListener):  # type: ignore[misc]
                 result.descriptionHtml = "\n".join([description_html(result.description), *self._description_fragments])
             advice = getattr(scenario, "advice", {})
             self._apply_outcome(result, _apply_advice(result, outcome, advice))
-            self.outages = [outage_console_line(outage) for outage in fault_outages_of(_to_dict(result), results_dir())]
-            self.outages += [restore.line for restore in restores_of(_to_dict(result), results_dir())]
+            document, folder = _to_dict(result), results_dir()
+            self.outages = [outage_console_line(outage) for outage in fault_outages_of(document, folder)]
+            self.outages += [restore.line for restore in restores_of(document, folder)]
             if outcome.status in RED:
                 self._attach_full_message(scenario.exception if scenario.hook_failed else None)
                 self._attach_output(scenario)

@@ -17,7 +17,7 @@ from holdfast.checks.web.observer_blocked import ObserverBlocked
 from holdfast.facts.attach import attach_text
 from holdfast.findings.commands import holdfast_test
 from holdfast.findings.finding import Finding
-from holdfast.report.attempts import settings_at_last_failure
+from holdfast.report.formatter import settings_at_last_failure
 from holdfast.report.labels import promise_of
 from holdfast.report.scenario_ids import bare_name_of
 from holdfast.runner.feature_targets import target_of_feature
