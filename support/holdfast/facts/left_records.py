@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
-import json
+from collections.abc import Iterable, Mapping
 from dataclasses import asdict
 from pathlib import Path
+from typing import Any
 
 from holdfast.facts.attach import attach_json, read_attached
 from holdfast.observer import leftovers
@@ -17,11 +18,10 @@ def attach_left_record(namespace: str, record: leftovers.LeftoverRecord) -> None
     attach_json(_ATTACHMENT_NAME, {"namespace": namespace, "record": asdict(record)})
 
 
-def read_left_notices(results: Path) -> list[str]:
-    """Return a notice for each kind of test data that a run has left, also in attempts that were repeated."""
+def read_left_notices(attempts: Iterable[Mapping[str, Any]], results: Path) -> list[str]:
+    """Return a notice for each kind of test data that these Allure results of a folder have left."""
     by_namespace: dict[str, set[leftovers.LeftoverRecord]] = {}
-    for file in results.glob("*-result.json"):
-        result = json.loads(file.read_text(encoding="utf-8"))
+    for result in attempts:
         for attached in read_attached(result, results, _ATTACHMENT_NAME):
             by_namespace.setdefault(attached["namespace"], set()).add(leftovers.LeftoverRecord(**attached["record"]))
     notices = []

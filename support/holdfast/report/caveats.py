@@ -10,12 +10,12 @@ from pathlib import Path
 from holdfast.facts.attach import read_attached
 from holdfast.facts.caveats import CAVEAT_ATTACHMENT
 from holdfast.facts.left_records import read_left_notices
-from holdfast.report.verdict import read_raw_results
+from holdfast.report.verdict import read_all_attempts, read_raw_results
 
 
 def read_caveats(results: Path) -> list[str]:
     """Return the caveats of a run, without duplicates. Notices about leftover test data come first."""
-    caveats = read_left_notices(results)
+    caveats = read_left_notices(read_all_attempts(results), results)
     for result in read_raw_results(results):
         caveats += read_attached(result, results, CAVEAT_ATTACHMENT)
     return list(dict.fromkeys(caveats))

@@ -20,8 +20,8 @@ from holdfast.base.progress import ProgressReporter
 from holdfast.facts.folders import reports_dir
 from holdfast.facts.outages import PublishedOutage, format_outage_duration
 from holdfast.migrations.outcomes import convert_outcome
-from holdfast.report.outages import FaultOutage, format_utc_date, read_fault_outages
-from holdfast.report.verdict import ScenarioResult, read_results
+from holdfast.report.outages import FaultOutage, fault_outages_of, format_utc_date
+from holdfast.report.verdict import ScenarioResult, parse_result, read_all_attempts, read_raw_results
 
 FILE = "outcomes.json"
 _FORMAT = 1  # within a format, keys may only be added
@@ -178,17 +178,16 @@ def _first_outages(fault_outages: Sequence[FaultOutage]) -> dict[str, str | None
 def _outcomes_of_run(results: Path) -> Iterator[tuple[ScenarioResult, StoredOutcome, list[FaultOutage]]]:
     """Yield the result, the outcome to store and the outages of each scenario that was run."""
     # Attempts that `--failed` has since repeated count too, because they belong to the same run.
-    starts = (json.loads(file.read_text(encoding="utf-8")).get("start", 0) for file in results.glob("*-result.json"))
-    run_start = min(starts, default=0)
-    all_outages = read_fault_outages(results)
-    for result in read_results(results):
+    run_start = min((attempt.get("start", 0) for attempt in read_all_attempts(results)), default=0)
+    for raw_result in read_raw_results(results):
+        result = parse_result(raw_result)
         if result.status == "skipped" or not result.history_id:
             continue
         statuses = {}
         for part in result.split_by_promise():
             for promise in part.promises or [""]:
                 statuses[promise] = part.status
-        fault_outages = [fault_outage for fault_outage in all_outages if fault_outage.result.uuid == result.uuid]
+        fault_outages = fault_outages_of(raw_result, results)
         fault = fault_outages[0].description if fault_outages else ""
         first_outage = fault_outages[0].outage if fault_outages else None
         by_endpoint = {}

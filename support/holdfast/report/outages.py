@@ -82,9 +82,6 @@ def fault_outages_of(raw_result: Mapping[str, Any], results: Path) -> list[Fault
 
     A scenario that a stop condition has cut short has none.
     """
-    result = parse_result(raw_result)
-    if result.explanation.stop:
-        return []
     judged: list[tuple[str, PublishedOutage]] = []
     promise_by_outage: dict[PublishedOutage, str] = {}
     fault = str(raw_result["name"])
@@ -102,10 +99,12 @@ def fault_outages_of(raw_result: Mapping[str, Any], results: Path) -> list[Fault
     reported = _without_duplicates(judged)
     # Only steps validate their measurements. If anything is inconclusive, the other outages may be invalid.
     step_statuses = [step.get("status") for step in raw_result.get("steps", ())]
-    is_conclusive = "broken" not in (result.status, *step_statuses)
+    is_conclusive = "broken" not in (raw_result["status"], *step_statuses)
     for outage in _read_observed_outages(raw_result, results):
         if is_conclusive or outage.under_own_load:
             reported.append((fault, outage))
+    if not reported or (result := parse_result(raw_result)).explanation.stop:
+        return []
     stable_faults = _stable_faults(raw_result)
     fault_outages = []
     for description, outage in reported:

@@ -31,7 +31,7 @@ from holdfast.programs import toolchain
 from holdfast.programs.cache import mark_if_new
 from holdfast.report import allure_view, excerpt, run_record
 from holdfast.report.environment import write_environment as write_environment
-from holdfast.report.verdict import parse_result, read_raw_results
+from holdfast.report.verdict import parse_result, read_all_attempts, read_raw_results
 
 # Installing 159 small packages took 10 s, and rendering 4,500 scenarios 14 s. A process that needs this long hangs.
 _INSTALL_TIMEOUT_S = 300.0
@@ -52,7 +52,8 @@ _EXTERNAL_REQUESTS = (
 )
 
 # The run's name is the only user text that the page has verbatim. Everything else from the results is in Base64.
-_RUN_NAME = re.compile(r'<title>[^<]*</title>|"reportName":"(?:[^"\\]|\\.)*"')
+_TITLE = re.compile(r"<title>[^<]*</title>")
+_REPORT_NAME = re.compile(r'"reportName":"(?:[^"\\]|\\.)*"')
 
 _ALLURE_ROOT = '<div id="app"></div>'  # where the renderer's own pages are drawn
 # Allure has no option to show the steps above the labels and the description, which holds a scenario's charts.
@@ -158,7 +159,7 @@ def _is_history_entry(line: bytes) -> bool:
 
 def _history_of_other_runs(history: Path, results_dir: Path) -> str:
     """Return Allure's history without the run of these results, which would otherwise be its own predecessor."""
-    own_ids = {parse_result(json.loads(file.read_bytes())).page_id for file in results_dir.glob("*-result.json")}
+    own_ids = {parse_result(attempt).page_id for attempt in read_all_attempts(results_dir)}
     runs = history.read_bytes().splitlines(keepends=True) if history.exists() else []
     return "".join(run for run in map(bytes.decode, runs) if not any(result_id in run for result_id in own_ids))
 
@@ -201,7 +202,7 @@ def _end_time(results: Path) -> float:
 def without_tracker(page: str) -> str:
     """Remove Allure's analytics script from the HTML. Raise `Refusal` if the page would still contact another host."""
     cleaned = _TRACKER.sub("", page)
-    without_user_text = _RUN_NAME.sub("", cleaned)
+    without_user_text = _REPORT_NAME.sub("", _TITLE.sub("", cleaned))
     for pattern in _EXTERNAL_REQUESTS:
         if match := pattern.search(without_user_text):
             raise Refusal(

@@ -7,12 +7,15 @@ promise counts once per target ("subject"): a platform, or one of its databases,
 from __future__ import annotations
 
 import json
+import os
 import re
 from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field, replace
+from functools import lru_cache
 from pathlib import Path
-from typing import Any, Literal
+from typing import Any, Literal, NamedTuple
 
 from allure_commons.utils import md5
 
@@ -365,7 +368,7 @@ def read_raw_results(folder: Path) -> list[dict[str, Any]]:
     A skipped attempt does not replace an earlier result.
     """
     latest: dict[Any, dict[str, Any]] = {}
-    for index, raw_result in enumerate(_read_all_attempts(folder)):
+    for index, raw_result in enumerate(read_all_attempts(folder)):
         scenario = raw_result.get("historyId", index)
         if scenario not in latest or raw_result["status"] != "skipped":
             latest[scenario] = raw_result
@@ -374,28 +377,55 @@ def read_raw_results(folder: Path) -> list[dict[str, Any]]:
 
 def read_failed_attempts(folder: Path) -> dict[str, list[ScenarioResult]]:
     """Return the failed or inconclusive attempts that a later attempt has replaced, by history id, oldest first."""
-    attempts_by_id: dict[str, list[ScenarioResult]] = {}
-    for result in map(parse_result, _read_all_attempts(folder)):
-        if result.history_id and result.status != "skipped":
-            attempts_by_id.setdefault(result.history_id, []).append(result)
+    attempts_by_id: dict[str, list[dict[str, Any]]] = {}
+    for raw_result in read_all_attempts(folder):
+        if raw_result.get("historyId") and raw_result["status"] != "skipped":
+            attempts_by_id.setdefault(str(raw_result["historyId"]), []).append(raw_result)
     replaced = {}
     for history_id, attempts in attempts_by_id.items():
-        replaced[history_id] = [attempt for attempt in attempts[:-1] if attempt.status in RED]
+        replaced[history_id] = [parse_result(attempt) for attempt in attempts[:-1] if attempt["status"] in RED]
     return replaced
 
 
-def _read_all_attempts(folder: Path) -> list[dict[str, Any]]:
-    """Return the JSON of every Allure result in a folder, ordered by end time."""
-    raw_results = [_read_attempt(file) for file in folder.glob("*-result.json")]
+def read_all_attempts(folder: Path) -> Sequence[dict[str, Any]]:
+    """Return the JSON of every Allure result in a folder, ordered by end time. Callers must not modify it.
+
+    The verdict, the summary and each part of the report ask for it, so it is parsed again only if a file has changed.
+    """
+    versions: list[_FileVersion] = []
+    with suppress(OSError), os.scandir(folder) as entries:  # a run that could not begin has no folder
+        versions = [_version_of(entry) for entry in entries if entry.name.endswith("-result.json")]
+    return _read_attempts(folder, tuple(versions))
+
+
+class _FileVersion(NamedTuple):
+    name: str
+    inode: int = 0
+    size: int = 0
+    changed_ns: int = 0
+
+
+def _version_of(entry: os.DirEntry[str]) -> _FileVersion:
+    try:
+        status = entry.stat()
+    except OSError:  # reading it will report that
+        return _FileVersion(entry.name)
+    return _FileVersion(entry.name, status.st_ino, status.st_size, status.st_ctime_ns)
+
+
+@lru_cache(maxsize=1)
+def _read_attempts(folder: Path, versions: Iterable[_FileVersion]) -> Sequence[dict[str, Any]]:
+    raw_results = [_read_attempt(folder, version.name) for version in versions]
     return sorted(raw_results, key=_end_time_key)
 
 
-def _read_attempt(file: Path) -> dict[str, Any]:
+def _read_attempt(folder: Path, name: str) -> dict[str, Any]:
     """Return the JSON of one Allure result. Raise Refusal if it is damaged, because it may have been a failure."""
+    file = folder / name
     try:
         raw_result: dict[str, Any] = json.loads(file.read_bytes())
         if raw_result.keys() >= {"name", "status"}:
-            convert_result(raw_result, file.parent)
+            convert_result(raw_result, folder)
             return raw_result
     except OSError, ValueError, AttributeError:
         pass

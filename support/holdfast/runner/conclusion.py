@@ -214,7 +214,7 @@ def render_catalogue_text() -> str:
 
 
 def _latest_verdicts(scenarios: Mapping[str, list[str]]) -> dict[str, tuple[PromiseResults, str]]:
-    """Return each promise's latest verdict and the name of its run. Runs on sabotaged systems do not count."""
+    """Return each catalogued promise's latest verdict and its run's name. Runs on sabotaged systems do not count."""
     latest: dict[str, tuple[PromiseResults, str]] = {}
     runs = sorted((folders.reports_dir() / "runs").glob("*/results"), reverse=True)
     regular_runs = [results for results in runs if not any(mark in results.parent.name for mark in ("-s-", "-h-"))]
@@ -224,7 +224,7 @@ def _latest_verdicts(scenarios: Mapping[str, list[str]]) -> dict[str, tuple[Prom
         except Refusal as refusal:
             ProgressReporter().say(f"{refusal.problem} The catalogue leaves that run out.")
             continue
-        for promise in dict.fromkeys(entry.id for entry in verdict.judged):
+        for promise in {entry.id for entry in verdict.judged} & promises().keys():
             if (promise_results := verdict.for_promise(promise)).state != "not checked":
                 latest.setdefault(promise, (promise_results, results.parent.name))
     return latest

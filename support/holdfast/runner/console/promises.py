@@ -8,7 +8,7 @@ from typing import Any, TextIO
 
 from holdfast.base.terminal import is_interactive_terminal, write
 from holdfast.facts.outages import PublishedOutage, describe_outage, format_outage_duration
-from holdfast.report.model import VERDICTS, PromiseReport, RunReport
+from holdfast.report.model import VERDICTS, PromiseReport, RunReport, ScenarioReport
 from holdfast.report.outages import FaultOutage
 from holdfast.report.verdict import verdict_label
 from holdfast.runner.console.screen import colourize, fit_to_width, is_coloured, terminal_size_of
@@ -21,11 +21,15 @@ _MIN_TITLE_WIDTH = 30  # columns; with fewer, the measurements are left out
 
 def print_table(run: RunReport, stream: TextIO, config: Any) -> None:
     """Print the checked promises, grouped by target, with the broken and inconclusive ones first."""
-    rows = [
-        (report, _describe_restores(run, report) or _describe_outage(run, report))
-        for report in run.promises
-        if report.verdict in _COLOURS
-    ]
+    positions: dict[str, list[int]] = {}  # in `run.checks`, by the result's uuid
+    for position, check in enumerate(run.checks):
+        positions.setdefault(check.result.uuid, []).append(position)
+    rows = []
+    for report in run.promises:
+        if report.verdict in _COLOURS:
+            own_positions = {*positions.get(result.uuid, ()) for result in report.judged.results}
+            checks = [run.checks[position] for position in sorted(own_positions)]
+            rows.append((report, _describe_restores(checks) or _describe_outage(checks, report)))
     rows.sort(key=lambda row: (VERDICTS.index(row[0].verdict), not row[1]))
     not_kept_count = sum(_COLOURS[report.verdict] != "green" for report, _ in rows)
     shown = rows[: max(_MAX_ROWS, not_kept_count)]
@@ -85,27 +89,24 @@ def _displayed_id(report: PromiseReport) -> str:
     return report.promise.id
 
 
-def _describe_restores(run: RunReport, report: PromiseReport) -> str:
+def _describe_restores(checks: Sequence[ScenarioReport]) -> str:
     """Return the measurements of a promise's backup restore tests, or "" if it has none.
 
     Downtime says nothing about such a test, because it never disturbs the live database.
     """
-    results = {result.uuid for result in report.judged.results}
     measurements: list[str] = []
-    for check in run.checks:
-        if check.result.uuid in results:
-            measurements.extend(restore.brief for restore in check.restores)
+    for check in checks:
+        measurements.extend(restore.brief for restore in check.restores)
     return ", ".join(dict.fromkeys(measurements))
 
 
-def _describe_outage(run: RunReport, report: PromiseReport) -> str:
+def _describe_outage(checks: Sequence[ScenarioReport], report: PromiseReport) -> str:
     """Describe the longest outage in a promise's scenarios, with its limit. Return "" if there is none to show.
 
     An outage with a different verdict is ignored, because it belongs to another promise of the same scenario.
     """
-    results = {result.uuid for result in report.judged.results}
     verdict = "kept" if report.verdict == "kept in part" else report.verdict
-    records = [record for record in run.outages if record.result.uuid in results]
+    records = [*check.outages for check in checks]
     same_verdict = [record for record in records if (record.verdict or "kept") == verdict]
     same_promise = [record for record in same_verdict if record.promise == report.promise.id]
     outages = [record.outage for record in same_promise or same_verdict]
