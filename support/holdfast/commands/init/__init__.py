@@ -114,7 +114,7 @@ def init(
 
 def _missing_clients(profile: str) -> Iterator[str]:
     """Yield installation advice if a store in the YAML text `profile` needs a client library that is missing."""
-    keys = yaml.safe_load(profile) or {}
+    keys = yaml.load(profile, yaml.CSafeLoader) or {}
     try:
         requirements: list[str] = []
         for key in KINDS:
