@@ -317,6 +317,8 @@ def as_explanation(message: str | Explanation) -> Explanation:
     """Return a plain string as an explanation. Its first line is the headline, and the others stay as they are."""
     if isinstance(message, Explanation):
         return message
+    if message == "":  # as for every step that passes
+        return NO_EXPLANATION
     headline, *lines = str(message).split("\n")
     return Explanation(headline, details=[Detail("", line) for line in lines])
 
@@ -346,3 +348,6 @@ def starts_with_slow_settings(complaints: Sequence[object]) -> bool:
 
 def is_lasting(complaint: Complaint) -> bool:
     return isinstance(complaint, Problem) and complaint.is_lasting
+
+
+NO_EXPLANATION = Explanation("")

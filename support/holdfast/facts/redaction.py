@@ -63,7 +63,7 @@ class _Rule:
 
     def __init__(self, prefix: str, pattern: str, replacement: str) -> None:
         """`prefix` is a lower-case regex that matches the start of every match of `pattern`."""
-        self._prefix = re.compile(prefix)
+        self.prefix = re.compile(prefix)
         self._pattern_text = pattern
         self.replacement = replacement
 
@@ -79,7 +79,7 @@ class _Rule:
         `lowered` is the text in lower case, with the same length. `is_public` exempts a span of the text.
         """
         search_from = 0
-        while candidate := self._prefix.search(lowered, search_from):
+        while candidate := self.prefix.search(lowered, search_from):
             search_from = candidate.start() + 1
             match = self.pattern.match(text, candidate.start())
             if match and not (is_public and is_public(text, *match.span())):
@@ -145,6 +145,7 @@ _RULES = (
     ),
     _Rule("password", r"(?P<head>\bpassword\s+)(?P<quote>')(?:[^']|'')*'", _KEEP_QUOTES),
 )
+_ANY_PREFIX = re.compile("|".join(dict.fromkeys(rule.prefix.pattern for rule in _RULES)))
 
 
 def find_credentials(text: str) -> Iterator[str]:
@@ -235,6 +236,8 @@ class Redactor:
         """Mask the registered secrets, and then everything that matches a pattern for secrets."""
         text = self.mask_registered(text)
         lowered = _lowered(text)
+        if not _ANY_PREFIX.search(lowered):
+            return text
         for rule in _RULES:
             if (changed := rule.apply(text, lowered, self._is_public)) is not text:
                 text, lowered = changed, _lowered(changed)

@@ -105,6 +105,8 @@ def redact_result(item: Mapping[str, Any]) -> dict[str, Any]:
             redacted[key] = value
         elif key in _NAME_FIELDS and isinstance(value, str) and PUBLIC_TEXT.is_from_feature(value):
             redacted[key] = redact(value)
+        elif isinstance(value, int):  # such as a time
+            redacted[key] = value
         elif key in _NESTED_FIELDS:
             redacted[key] = [redact_result(entry) for entry in value]
         elif key == "titlePath":

@@ -13,6 +13,7 @@ import attr
 from allure_commons.model2 import StatusDetails
 
 from holdfast.base.explanation import (
+    NO_EXPLANATION,
     Advice,
     CitedFinding,
     Detail,
@@ -25,8 +26,6 @@ from holdfast.base.explanation import (
 from holdfast.base.public_text import PUBLIC_TEXT
 from holdfast.base.timeline import TimelineEntry
 from holdfast.facts.redaction import redact
-
-_EMPTY = Explanation("")
 
 
 @attr.s
@@ -132,7 +131,7 @@ def map_texts(explanation: Explanation, change: Callable[[str], str]) -> Explana
 
 def redact_explanation(explanation: Explanation, redact_text: Callable[[str], str] = redact) -> Explanation:
     """Return a copy that renders without secrets. Its findings are redacted only by `to_json`."""
-    if explanation == _EMPTY:  # as for every step that passes
+    if explanation == NO_EXPLANATION:
         return explanation
     for suggestion in (*explanation.advice.changes, *explanation.advice.look_at):
         PUBLIC_TEXT.add_generated(suggestion.copy)

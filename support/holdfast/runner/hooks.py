@@ -73,7 +73,8 @@ def before_scenario(context: Any, scenario: Any) -> None:
     context_state.store(context, "world", world)
     context.holdfast_around_step = partial(planned_steps.run_step, world, scenario)
     advising.accept_pass_if_fixed(world, scenario)
-    maintenance.avoid_drained_observers(world, step_faults.faults_named_in(scenario.all_steps, world))
+    steps_that_may_drain = scenario.all_steps if tags & step_faults.FAULT_TAGS else ()
+    maintenance.avoid_drained_observers(world, step_faults.faults_named_in(steps_that_may_drain, world))
 
 
 @not_repeated_by_team_hook

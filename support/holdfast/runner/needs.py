@@ -67,9 +67,9 @@ def why_faults_are_missing(platform: Platform, scenario: Any) -> str:
     """
     if not platform.why_no_faults:
         return ""
-    for match in filter(None, map(registry.find_match, scenario.all_steps)):
-        is_command = getattr(match.func, "hits", None) is declare_command
-        if is_disruptive(match.func) and vocabulary.is_shipped(match.location.filename) and not is_command:
+    for definition in filter(None, map(registry.find_step_definition, scenario.all_steps)):
+        is_command = getattr(definition.func, "hits", None) is declare_command
+        if is_disruptive(definition.func) and vocabulary.is_shipped(definition.location.filename) and not is_command:
             return platform.why_no_faults
     return ""
 

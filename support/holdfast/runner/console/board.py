@@ -177,8 +177,9 @@ class ProgressBoard:
     def _end_step(self, scenario: _RunningScenario, event: Event) -> list[ConsoleLine]:
         """Return the lines for a finished step. On a terminal, save them for the end of the scenario instead."""
         line = f"{event.text} ... {event.status} in {event.seconds:.1f}s"
-        # The advice is known only after the diagnosis.
-        explanation = replace(as_explanation(event.message), advice=Advice())
+        explanation = as_explanation(event.message)
+        if explanation.advice:  # it is complete only after the diagnosis
+            explanation = replace(explanation, advice=Advice())
         if not self._live:
             step = ConsoleLine(f"{self._prefix(scenario)}  {line}")
             return [*self._title_once(scenario), step, *self._unprinted_lines(scenario, explanation)]

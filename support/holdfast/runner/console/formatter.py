@@ -21,7 +21,7 @@ from typing import Any, ClassVar, TextIO, cast
 import allure_commons
 from behave.formatter.base import Formatter
 
-from holdfast.base.explanation import Explanation, RunStop, as_explanation, labelled
+from holdfast.base.explanation import NO_EXPLANATION, Explanation, RunStop, as_explanation, labelled
 from holdfast.base.terminal import HEARTBEAT, current_activity, escape_for_terminal, write
 from holdfast.facts.redaction import redact
 from holdfast.language.context_state import world_of
@@ -111,8 +111,8 @@ class ConsoleFormatter(Formatter):  # type: ignore[misc]
     ) -> None:
         """Mask the secrets in these texts, and send them to the console as an event."""
         redacted = {name: redact(value) for name, value in texts.items()}
-        if message:
-            message = redact_explanation(as_explanation(message))
+        explanation = as_explanation(message)
+        message = "" if explanation == NO_EXPLANATION else redact_explanation(explanation)
         self._show(Event(kind, redact(text), seconds=seconds, message=message, **redacted))
 
     def feature(self, feature: Any) -> None:
