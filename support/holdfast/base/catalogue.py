@@ -11,7 +11,7 @@ from typing import Any
 
 from holdfast.base import yaml_files
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.base.paths import feature_dirs
+from holdfast.base.paths import feature_dirs, is_trusted_shipped_file
 
 _PROMISE_TEXT_KEYS = ("id", "title", "capability", "harm", "source", "priority", "limit", "limit_in_words", "tests")
 _ITEM_TEXT_KEYS = {"how", "tag", "fallback_tag", "includes", "untested"}
@@ -158,7 +158,10 @@ def _load_catalogues(folder: Path | None) -> Sequence[tuple[str, Any]]:
 def _read_catalogue(file: Path, file_by_id: dict[str, str]) -> Any:
     """Return a catalogue's content with all values as text, and add its ids to `file_by_id`. Raises Refusal."""
     try:
-        parsed = yaml_files.read(file, unquoted=lambda value, text, _: "" if value is None else text)
+        if is_trusted_shipped_file(file):
+            parsed = yaml_files.YamlDocument(yaml_files.read_shipped_as_text(file))
+        else:
+            parsed = yaml_files.read(file, unquoted=lambda value, text, _: "" if value is None else text)
         mistake = next(parsed.mistakes("it"), "") or next(_validate_catalogue(parsed.body, file.name, file_by_id), "")
     except yaml_files.UnreadableYaml as error:
         mistake = f"{error}."

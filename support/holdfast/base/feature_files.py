@@ -7,6 +7,7 @@ import io
 import re
 from collections.abc import Container, Iterable, Iterator
 from functools import lru_cache
+from itertools import filterfalse
 from pathlib import Path
 from typing import Any
 
@@ -15,7 +16,14 @@ from behave.parser import Parser, ParserError, State
 
 from holdfast.base import own_needs
 from holdfast.base.feature_settings import configured_files, configured_language
-from holdfast.base.paths import feature_dirs, is_user_feature, shipped_dir, system_of, workspace_dir
+from holdfast.base.paths import (
+    feature_dirs,
+    is_trusted_shipped_file,
+    is_user_feature,
+    shipped_dir,
+    system_of,
+    workspace_dir,
+)
 from holdfast.base.text import NotUtf8, decode
 
 _NOT_UTF8 = "it is not UTF-8: save the file as UTF-8"
@@ -162,7 +170,7 @@ def _readable_features(files: Iterable[Path]) -> Iterator[tuple[Path, Any]]:
 
 def find_parse_errors(folder: Path | None = None) -> Iterator[UnreadableFeature]:
     """Yield the parse error of each malformed feature file below a folder."""
-    for file in _find_feature_files(folder):
+    for file in filterfalse(is_trusted_shipped_file, _find_feature_files(folder)):
         try:
             read_cached(file)
         except UnreadableFeature as error:

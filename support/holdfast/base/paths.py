@@ -127,6 +127,14 @@ def is_user_feature(feature_file: str | Path) -> bool:
     return not any(path.startswith(os.path.join(folder, "")) for folder in shipped_features())
 
 
+def is_trusted_shipped_file(file: Path) -> bool:
+    """Return whether a file comes with holdfast, whose tests have checked it, and lies outside the workspace.
+
+    In a clone the shipped files are the workspace's, so the user may have edited them.
+    """
+    return file.is_relative_to(shipped_dir() / "features") and workspace_dir() != shipped_dir()
+
+
 def system_of(filename: str) -> str:
     """Return the system that a feature file belongs to: its top folder under `features`, or else its parent folder."""
     parts = Path(filename).parts[:-1]

@@ -75,6 +75,11 @@ def read_shipped(file: Path) -> Any:
     return yaml.load(file.read_text(encoding="utf-8"), yaml.CSafeLoader)
 
 
+def read_shipped_as_text(file: Path) -> Any:
+    """Parse a YAML file that comes with holdfast, and keep every value as text. This is twice as fast as `read`."""
+    return yaml.load(file.read_text(encoding="utf-8"), yaml.CBaseLoader)  # noqa: S506 (it builds only text)
+
+
 def keep_parsed_value(value: Any, _text: str, _key_path: YamlKeyPath) -> Any:
     """Return an unquoted YAML value unchanged. This is the default conversion."""
     return value

@@ -7,9 +7,10 @@ import sys
 
 import pytest
 
+from holdfast.base import yaml_files
 from holdfast.base.catalogue import promises
 from holdfast.base.feature_files import features_of
-from holdfast.base.paths import is_user_feature, system_of
+from holdfast.base.paths import is_trusted_shipped_file, is_user_feature, shipped_dir, system_of
 from holdfast.commands.init import init
 from holdfast.runner.tags import promise_ids
 
@@ -55,6 +56,22 @@ def test_the_imports_of_a_teams_step_file_are_not_lazy(workspace):
         "print('loaded:', 'holdfast.checks.web.certificates' in sys.modules)\n"
     )
     assert "loaded: True" in holdfast("steps").stdout
+
+
+def test_a_shipped_file_is_trusted_only_outside_the_clone(workspace, monkeypatch):
+    catalogue = shipped_dir() / "features/requirements/web.yaml"
+    assert is_trusted_shipped_file(catalogue)
+    assert not is_trusted_shipped_file(workspace / "features/example.feature")
+    monkeypatch.chdir(shipped_dir())
+    assert not is_trusted_shipped_file(catalogue)
+
+
+def test_the_shipped_catalogues_need_none_of_the_conversions_for_a_users_file():
+    files = list((shipped_dir() / "features/requirements").glob("*.yaml"))
+    assert files
+    for file in files:
+        checked = yaml_files.read(file, unquoted=lambda value, text, _: "" if value is None else text)
+        assert yaml_files.YamlDocument(yaml_files.read_shipped_as_text(file)) == checked, file
 
 
 def test_a_shipped_scenario_is_in_the_folder_of_its_promises():
