@@ -22,7 +22,7 @@ from holdfast.stores.common.base_store import BaseStore, find_any_store, no_prim
 from holdfast.stores.common.health_checks import InspectedMembers, InspectedPrimary
 from holdfast.stores.common.store import Store
 
-LookUp = Callable[[World], object]  # returns the object that the following Then steps check
+type LookUp = Callable[[World], object]  # returns the object that the following Then steps check
 
 _READ_BY_A_THEN = "read by a Then step"  # the name under which `inspect` stores its results
 

@@ -8,7 +8,7 @@ import itertools
 import secrets
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from holdfast.base import interrupts
 from holdfast.base.errors import Unknown
@@ -24,7 +24,7 @@ from holdfast.journeys.signing_in import SignInCertainty, credential_names
 from holdfast.journeys.site_settings import build_site_settings, sends_credentials
 from holdfast.observer.agent.failure import NetworkFailure
 from holdfast.observer.agent.journeys.performer import SEQ, ActionResult
-from holdfast.observer.agent.journeys.sign_in import Grant, apply_grant, session_uses_grant
+from holdfast.observer.agent.journeys.sign_in import apply_grant, session_uses_grant
 from holdfast.observer.agent.web import TOO_MANY_REQUESTS
 from holdfast.observer.clients.http import UNVERIFIED_REMEDY
 from holdfast.observer.run import ObserverError
@@ -32,6 +32,9 @@ from holdfast.profiles.actions import Action
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.traffic import Traffic
 from holdfast.verdicts.attempts import Attempt
+
+if TYPE_CHECKING:  # a dataclass would resolve a lazy import for its field
+    from holdfast.observer.agent.journeys.sign_in import Grant
 
 Session = Mapping[str, Any]
 

@@ -45,7 +45,6 @@ from holdfast.verdicts.downtime import downtime
 from holdfast.verdicts.ledger import StoredRow, format_write_id
 
 WRITES = "writes"  # the name of the probe
-RATE = 10.0  # journeys per second
 _MAX_REQUEST_RATE = 100.0  # per second; limited because each record must be read back and deleted individually
 _INGRESS_RATE = 5.0  # journeys per second at each ingress address
 _DEFAULT_CUSTOMER = [("customer", "customer")]

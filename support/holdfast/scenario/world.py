@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
-from typing import Any, Protocol, TypeVar, cast
+from typing import TYPE_CHECKING, Any, Protocol, TypeVar, cast
 
 from behave.model import Table
 from hamcrest.core.matcher import Matcher
@@ -28,7 +28,9 @@ from holdfast.observer.clients.sql import SqlError
 from holdfast.observer.observer import ObserverError
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.suite import Component, Suite
-from holdfast.scenario.traffic import Traffic
+
+if TYPE_CHECKING:  # a dataclass would resolve a lazy import for its field
+    from holdfast.scenario.traffic import Traffic
 
 T = TypeVar("T")
 Kind = TypeVar("Kind", bound=Component)

@@ -204,7 +204,7 @@ def laboratory(folder: Path) -> Iterator[Lab]:
     with (
         running_shop() as shop,
         real_agent(folder) as port,
-        patch.object(repeated, "RATE", RATE),
+        patch.object(visitors, "JOURNEY_RATE", RATE),
         patch.object(visitors, "TRAFFIC_KINDS", quick),
         patch.object(records, "VISIBILITY_TIMEOUT_S", 0.05),
         patch.object(run, "JOURNAL_POLL_S", 0.02),

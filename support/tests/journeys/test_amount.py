@@ -7,7 +7,8 @@ from behave.parser import parse_feature
 
 from holdfast.base.errors import Unknown
 from holdfast.checks.web import read_back
-from holdfast.journeys import repeated, write_estimates
+from holdfast.checks.web.visitors import JOURNEY_RATE
+from holdfast.journeys import write_estimates
 from holdfast.observer.plan import MAX_PROBE_RUN_S
 from holdfast.profiles import Profile
 from holdfast.scenario.traffic.spec import MIN_REQUESTS_IN_RELEASE
@@ -55,7 +56,7 @@ def test_a_write_without_read_back_is_counted_and_reported_as_not_removed(monkey
 
 
 def test_by_default_the_limit_ends_no_scenario_early():
-    assert Profile.model_fields["most_journeys"].default >= repeated.RATE * MAX_PROBE_RUN_S + MIN_REQUESTS_IN_RELEASE
+    assert Profile.model_fields["most_journeys"].default >= JOURNEY_RATE * MAX_PROBE_RUN_S + MIN_REQUESTS_IN_RELEASE
 
 
 def test_no_estimate_is_printed_if_nothing_is_written(monkeypatch):

@@ -17,13 +17,21 @@ def assert_pods_use(world: World, phrase: str) -> None:
     _CHECKS[phrase](world)
 
 
-def _make_check(matcher: ComplaintMatcher[in_use.RunningConfiguration], reason: str) -> Callable[[World], None]:
-    """Return a check that applies the matcher to the pods' environments, and fails with `reason`."""
+def _assert_configuration(world: World, matcher: ComplaintMatcher[in_use.RunningConfiguration], reason: str) -> None:
+    """Apply the matcher to the pods' environments, and fail with `reason`."""
+    expect(inspect_system(world, in_use.RunningConfiguration, in_use.read_running_configuration), matcher, reason)
 
-    def check(world: World) -> None:
-        expect(inspect_system(world, in_use.RunningConfiguration, in_use.read_running_configuration), matcher, reason)
 
-    return check
+def _assert_current_passwords(world: World) -> None:
+    _assert_configuration(world, in_use.use_current_secrets(), "A pod does not use the current passwords")
+
+
+def _assert_current_settings(world: World) -> None:
+    _assert_configuration(world, in_use.use_current_config_maps(), "A pod does not use the current settings")
+
+
+def _assert_installed_version(world: World) -> None:
+    _assert_configuration(world, in_use.report_configured_version(), "The running version is not the installed one")
 
 
 def _assert_new_version(world: World) -> None:
@@ -32,11 +40,9 @@ def _assert_new_version(world: World) -> None:
 
 
 _CHECKS: Mapping[str, Callable[[World], None]] = {
-    "the current passwords": _make_check(in_use.use_current_secrets(), "A pod does not use the current passwords"),
-    "the current settings": _make_check(in_use.use_current_config_maps(), "A pod does not use the current settings"),
-    "the installed version": _make_check(
-        in_use.report_configured_version(), "The running version is not the installed one"
-    ),
+    "the current passwords": _assert_current_passwords,
+    "the current settings": _assert_current_settings,
+    "the installed version": _assert_installed_version,
     "the new version": _assert_new_version,
     "the old version": rollout.assert_rolled_back,
 }

@@ -7,7 +7,7 @@ from functools import partial
 from typing import Any
 
 from holdfast.base.errors import Unknown
-from holdfast.checks.web import outside
+from holdfast.checks.web import outside, visitors
 from holdfast.checks.web.generic_system import GenericSystem
 from holdfast.checks.web.observer_blocked import require_observer_not_blocked
 from holdfast.checks.web.opened_page import OpenedPage, PagesAreChecked, why_cannot_open
@@ -100,7 +100,8 @@ def repeat_actions(world: World, who: str, text: str, table: Any = None) -> None
         repeated.require_space_for_writes(customer, script)
     customer.system.rate_of_step = world.installation.rate_of_step
     start_at_rate = partial(repeated.start, customer, script, text)
-    traffic = outside.start_with_outside_traffic(customer.system, start_at_rate, customer.system.pace(repeated.RATE))
+    rate = customer.system.pace(visitors.JOURNEY_RATE)
+    traffic = outside.start_with_outside_traffic(customer.system, start_at_rate, rate)
     traffic_guard.start_traffic(world, traffic)
 
 

@@ -31,6 +31,7 @@ from holdfast.scenario.world import World
 
 PAGE_PROBE = "looks"
 PATIENT = "patiently using the website"
+JOURNEY_RATE = 10.0  # journeys per second
 _PATIENT_TIMEOUT_S = 20.0  # twice the promised response time
 _MAX_PAGE_RATE = 300.0  # per second: each request occupies one of 28,000 ephemeral ports for a minute
 _MIN_REQUESTS_DURING_FAULT = 100  # requests during a fault that a verdict needs
@@ -186,8 +187,8 @@ TRAFFIC_KINDS: Mapping[str, tuple[Callable[[SiteInstallation, float], Traffic], 
     "looking at pages": (_start_page_requests, 50.0),
     "looking at pages over slow connections": (_start_slow_page_requests, 50.0),
     "looking at pages as usual": (_start_page_requests, 10.0),
-    "writing": (_start_writes, repeated.RATE),
-    "using the website": (_start_usual_traffic, repeated.RATE),
+    "writing": (_start_writes, JOURNEY_RATE),
+    "using the website": (_start_usual_traffic, JOURNEY_RATE),
     PATIENT: (_start_patient_traffic, 5.0),
 }
 JOURNEY_KINDS = ("writing", "using the website", PATIENT)  # the kinds that repeat the profile's journey

@@ -34,7 +34,7 @@ from holdfast.scenario.world import World
 
 FaultFactory = Callable[[Workload, Sequence[Pod]], Fault]  # builds the fault for these pods of this workload
 # Chooses the pods, and injects the fault under the scenario's traffic.
-NetworkFaultInjector = Callable[[World, FaultFactory], None]
+type NetworkFaultInjector = Callable[[World, FaultFactory], None]
 
 CUT_OFF = "is cut off from the "  # followed by a `CutFrom`, or by the name of a workload or store
 _DNS_PORT = 53

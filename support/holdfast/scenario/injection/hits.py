@@ -29,7 +29,7 @@ from holdfast.scenario.platform.workloads import Workload
 from holdfast.scenario.world import World
 
 # Chooses workloads, and returns the profile's names for them.
-WorkloadSelector = Callable[[Installation], Sequence[str]]
+type WorkloadSelector = Callable[[Installation], Sequence[str]]
 Function = TypeVar("Function", bound=Callable[..., object])
 
 

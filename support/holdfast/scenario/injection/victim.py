@@ -20,8 +20,8 @@ from holdfast.scenario.injection.hits import Hit, HitDeclaration, Hits, hits_of
 from holdfast.scenario.platform.workloads import PodLoss
 from holdfast.scenario.world import World
 
-OneOffFaultAction = Callable[[World], None]  # injects a fault that happens once, such as a crash
-TimedFaultAction = Callable[[World, float], None]  # injects a fault that lasts for some seconds, such as a freeze
+type OneOffFaultAction = Callable[[World], None]  # injects a fault that happens once, such as a crash
+type TimedFaultAction = Callable[[World, float], None]  # injects a fault that lasts for some seconds, such as a freeze
 
 # The features' words for the members of `PodLoss`.
 CRASHES = "crashes"
