@@ -18,6 +18,9 @@ from support.tests import marks
 # Starting a program as another user forks. gRPC would start threads in that child, which can crash it before the exec.
 os.environ.setdefault("GRPC_ENABLE_FORK_SUPPORT", "0")
 
+# A lazy import that is resolved while a test has patched its source would keep the patched object for all later tests.
+sys.set_lazy_imports_filter(lambda importer, _name, _fromlist: not str(importer).startswith("holdfast."))
+
 # The module `platform` tries these to describe the machine, and works without them.
 _OPTIONAL_PROGRAMS = ("file", "uname")
 _MISSING_MARK = """This test starts {program}, but has no mark that keeps it out of .ci/test. Add one:

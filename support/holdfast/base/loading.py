@@ -1,10 +1,16 @@
-"""Pauses the garbage collector while a process loads long-lived objects: modules, features and profiles."""
+"""Controls how a process loads its long-lived objects: modules, features and profiles.
+
+A module that every command loads declares an import as `lazy` if only a running step needs it. Two things resolve a
+lazy import early: any use at module level, and the first name in the annotation of a dataclass's field.
+"""
 
 from __future__ import annotations
 
 import gc
+import sys
 from collections.abc import Iterator
 from contextlib import contextmanager
+from types import LazyImportType
 
 
 @contextmanager
@@ -21,3 +27,15 @@ def gc_paused() -> Iterator[None]:
         gc.freeze()
         if was_enabled:
             gc.enable()
+
+
+def resolve_lazy_imports() -> None:
+    """Import all that holdfast's loaded modules import lazily, and what that imports in turn."""
+    resolved: set[str] = set()
+    while pending := [name for name in list(sys.modules) if name.startswith("holdfast.") and name not in resolved]:
+        for name in pending:
+            module = sys.modules[name]
+            for attribute, value in list(vars(module).items()):
+                if isinstance(value, LazyImportType):
+                    getattr(module, attribute)
+        resolved.update(pending)

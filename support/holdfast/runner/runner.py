@@ -21,7 +21,7 @@ from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.feature_files import read
 from holdfast.base.feature_settings import use_language
 from holdfast.base.interrupts import terminate_with_parent
-from holdfast.base.loading import gc_paused
+from holdfast.base.loading import gc_paused, resolve_lazy_imports
 from holdfast.base.paths import is_user_feature, shipped_dir, system_of, use_workspace_of, workspace_dir
 from holdfast.base.stops import StopMarker
 from holdfast.base.terminal import HEARTBEAT
@@ -48,7 +48,7 @@ from holdfast.runner import (
 )
 from holdfast.runner.console.formatter import ConsoleFormatter
 from holdfast.runner.feature_targets import expand_for_targets, may_run, target_of_feature
-from holdfast.runner.order import disruption_level_of, selected_scenarios
+from holdfast.runner.order import disruption_level_of, injects_faults, selected_scenarios
 from holdfast.runner.reading import allure_plan, behave_settings, mistakes, selection, unrequested_faults
 from holdfast.runner.reporters import replace_reporters
 from holdfast.runner.rerun import deselect_finished
@@ -276,7 +276,8 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
         elif "before_features" in self.hooks:
             self.features = self.hooks["before_features"](self.features, self.config)
         self._deselect_other_systems()
-        protect_features(self.features)
+        if not self._lists_steps:
+            protect_features(self.features)
         deselect_finished(self.features, self.config)
         if self.config.dry_run:
             return self._dry_run()
@@ -287,6 +288,8 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
         if self.uses_holdfast:
             self._reject_undefined_steps()
         replace_reporters(self.config)
+        if any(map(injects_faults, self._selected_scenarios())):
+            resolve_lazy_imports()  # no import may delay a measurement, or fail when a fault must be reverted
         self._loading.close()
         try:
             return self.run_all()

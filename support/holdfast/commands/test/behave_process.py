@@ -21,7 +21,7 @@ from multiprocessing.connection import Connection
 from typing import NoReturn
 
 from holdfast.base.interrupts import Child
-from holdfast.base.loading import gc_paused
+from holdfast.base.loading import gc_paused, resolve_lazy_imports
 from holdfast.base.paths import workspace_dir
 
 # On macOS, a name lookup in a forked worker can crash, in Objective-C's check for forks or in the system's logging.
@@ -67,6 +67,8 @@ class _Fork:
         with gc_paused():
             for module in self._modules:
                 import_module(module)
+            if self._modules:
+                resolve_lazy_imports()
         try:
             with receiver:
                 arguments, variables = receiver.recv()
@@ -95,8 +97,8 @@ def become_behave(arguments: Sequence[str]) -> NoReturn:
 def prefork(*, shared: Sequence[str] = (), in_child: Sequence[str] = ()) -> Iterator[None]:
     """Fork a child now, so that a call of `start` inside the block launches behave faster.
 
-    The modules in `shared` are imported first, for both processes. The child imports `in_child` while it waits.
-    Nothing is forked on macOS, or if this process has threads or its output is captured.
+    The modules in `shared` are imported first, for both processes. The child imports `in_child` while it waits, with
+    their lazy imports. Nothing is forked on macOS, or if this process has threads or its output is captured.
     """
     is_captured = (sys.stdout, sys.stderr) != (sys.__stdout__, sys.__stderr__)
     if sys.platform != "darwin" and threading.active_count() == 1 and not is_captured:

@@ -155,8 +155,9 @@ def _prepare_and_run(
         raise Refusal("--in-cluster needs a profile with `cluster`.", "Leave it out.", ExitCode.USAGE)
     require_client_libraries(target.profiles.values())  # before a cluster is made for them, or a Job
     shared_modules = ["holdfast.kube.connecting"] if cluster else []
+    child_modules = _RUNNER_MODULES if cluster else ()  # only a cluster takes time to prepare
     with (
-        nullcontext() if in_cluster else behave_process.prefork(shared=shared_modules, in_child=_RUNNER_MODULES),
+        nullcontext() if in_cluster else behave_process.prefork(shared=shared_modules, in_child=child_modules),
         HEARTBEAT.during("preparing the run"),
         target.prepared(RunRequest(settings.run, arguments, nodes, failed_folders, render), progress),
     ):
