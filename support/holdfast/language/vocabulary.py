@@ -165,7 +165,7 @@ class _StepLogic:
     """The modules that a shipped step file imports lazily, so that a run loads only those of the steps that it uses."""
 
     def __contains__(self, module: str) -> bool:
-        return module.startswith(("holdfast.", f"{examples_dir().name}."))
+        return module.partition(".")[0] in ("holdfast", examples_dir().name)
 
 
 _STEP_LOGIC = _StepLogic()

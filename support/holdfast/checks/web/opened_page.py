@@ -3,15 +3,18 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
+from typing import TYPE_CHECKING
 
 from holdfast.base.errors import Broken, Unknown
 from holdfast.base.explanation import Detail, Explanation
 from holdfast.facts.redaction import redact
 from holdfast.journeys.customer import EXPECTED
-from holdfast.observer.agent.journeys.performer import PageSnapshot
 from holdfast.observer.agent.reading import text_contains
 from holdfast.profiles import Profile
 from holdfast.scenario.world import World
+
+if TYPE_CHECKING:  # a dataclass would resolve a lazy import for its field
+    from holdfast.observer.agent.journeys.performer import PageSnapshot
 
 NEEDS_A_PAGE = 'needs an open page. Add this step before it: When a customer opens the page "/"'
 

@@ -16,6 +16,7 @@ from holdfast.commands.init import behave_project, editors
 from holdfast.journeys.drafting.merging import merge_into_profile
 from holdfast.journeys.drafting.openapi import from_openapi
 from holdfast.journeys.drafting.recording import from_curl, from_har
+from holdfast.journeys.drafting.writer import DraftedProfile
 from holdfast.migrations.profiles import is_former_template
 from holdfast.observer import distributions
 from holdfast.profiles.stores import KINDS
@@ -41,9 +42,7 @@ def init(
     """
     settings = behave_project.behave_settings()
     project = behave_project.configured_project(settings)
-    readers = (("openapi", openapi, from_openapi), ("har", har, from_har), ("curl", curl, from_curl))
-    drafts = ((kind, read(file)) for kind, file, read in readers if file is not None)
-    kind, draft = next(drafts, ("", None))  # first: if it fails, nothing is written
+    kind, draft = _read_draft(openapi, har, curl)  # first: if it fails, nothing is written
     names = [PROFILE_FILE, "environment.py", "behave.ini", "features/example.feature", "steps/example_steps.py"]
     files = {name: (_TEMPLATE / name).read_text(encoding="utf-8") for name in names}
     files["reports/.gitignore"] = _REPORTS_GITIGNORE
@@ -110,6 +109,17 @@ def init(
     yield "Next: `holdfast profile check`, then `holdfast test --tags @smoke`."
     if _JOURNEY_FEATURE in files:
         yield f"To crash the database while the recorded journey runs, use `holdfast test {_JOURNEY_FEATURE}`."
+
+
+def _read_draft(openapi: str | None, har: str | None, curl: str | None) -> tuple[str, DraftedProfile | None]:
+    """Return the format of the first file that is given, and the actions drafted from it."""
+    if openapi is not None:
+        return "openapi", from_openapi(openapi)
+    if har is not None:
+        return "har", from_har(har)
+    if curl is not None:
+        return "curl", from_curl(curl)
+    return "", None
 
 
 def _missing_clients(profile: str) -> Iterator[str]:
