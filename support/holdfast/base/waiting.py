@@ -11,12 +11,12 @@ from contextlib import contextmanager
 from dataclasses import replace
 from typing import Protocol, TypeVar
 
-from hamcrest.core.matcher import Matcher
+lazy from hamcrest.core.matcher import Matcher
 
 from holdfast.base.errors import AccessDenied, Broken, Unknown, explanation_of
 from holdfast.base.explanation import LAST_ERROR, Advice, Complaint, Explanation, is_lasting
-from holdfast.base.matchers.base import ComplaintMatcher, explain_mismatch, mismatch, promised_by
 from holdfast.base.timeline import Timeline
+lazy from holdfast.base.matchers.base import ComplaintMatcher, explain_mismatch, mismatch, promised_by
 
 T = TypeVar("T")
 

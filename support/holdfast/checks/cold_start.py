@@ -5,24 +5,24 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
-from hamcrest import equal_to
+lazy from hamcrest import equal_to
 
-from holdfast.base.expect import expect
 from holdfast.base.explanation import Complaint
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.faults.nodes import ClusterPowerOff
 from holdfast.observer.run import ProbeRun
 from holdfast.profiles.stores import DATABASE
-from holdfast.scenario.cleanup.recovery import SystemHealth, read_system_health
 from holdfast.scenario.incident import wait_until
-from holdfast.scenario.injection.injector import injector, node_faults
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import PodLoss, Workload, all_pods
 from holdfast.scenario.world import World
 from holdfast.stores.common.failover import Failover, prepare_failover
-from holdfast.stores.common.store import store_of
 from holdfast.verdicts import recovery_budget
+lazy from holdfast.base.expect import expect
+lazy from holdfast.base.matchers import ComplaintMatcher, without_complaints
+lazy from holdfast.scenario.cleanup.recovery import SystemHealth, read_system_health
+lazy from holdfast.scenario.injection.injector import injector, node_faults
+lazy from holdfast.stores.common.store import store_of
 
 POWER_BACK_S = 120.0  # seconds until every node is powered on again, even if holdfast has died
 

@@ -8,9 +8,7 @@ from dataclasses import dataclass, replace
 from functools import partial
 
 from holdfast.base.errors import Broken, Skipped, Unknown
-from holdfast.base.expect import expect
 from holdfast.base.explanation import Explanation
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.checks import served
 from holdfast.checks.web.visitors import PageTraffic
@@ -20,19 +18,21 @@ from holdfast.observer.writer_limits import limit_writers
 from holdfast.profiles.stores import NO_PODS
 from holdfast.scenario.incident import Incident, incident_of
 from holdfast.scenario.injection.hits import Hit, Whom
-from holdfast.scenario.injection.injector import injector, unexplained_restarts
-from holdfast.scenario.judging.judgement import ExplainedVerdict
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import PodLoss
-from holdfast.scenario.traffic import OUTSIDE, Traffic, streams
-from holdfast.scenario.traffic.traffic_guard import guard_of
 from holdfast.scenario.traffic.watch import FULL_RECOVERY_S
 from holdfast.scenario.world import World
 from holdfast.stores.common import failover, failures
-from holdfast.stores.common.base_store import begin_writing, find_any_store
-from holdfast.stores.common.external import provider
-from holdfast.stores.common.external.provider import ProviderFailover
 from holdfast.verdicts.downtime import Moment, downtime
+lazy from holdfast.base.expect import expect
+lazy from holdfast.base.matchers import ComplaintMatcher, without_complaints
+lazy from holdfast.scenario.injection.injector import injector, unexplained_restarts
+lazy from holdfast.scenario.judging.judgement import ExplainedVerdict
+lazy from holdfast.scenario.traffic import OUTSIDE, Traffic, streams
+lazy from holdfast.scenario.traffic.traffic_guard import guard_of
+lazy from holdfast.stores.common.base_store import begin_writing, find_any_store
+lazy from holdfast.stores.common.external import provider
+lazy from holdfast.stores.common.external.provider import ProviderFailover
 
 _WRITES_TO_PROVE_RECOVERY = 10  # consecutive successes
 _LOG_TAIL_LINES = 500  # enough for several tracebacks

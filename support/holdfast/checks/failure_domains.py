@@ -8,20 +8,20 @@ from itertools import chain
 
 from holdfast.base.errors import Skipped, Unknown
 from holdfast.base.explanation import Complaint
-from holdfast.checks.web.reach.proof import has_website_traffic, nodes_with_traffic
 from holdfast.faults.base import blast_radius_of
-from holdfast.findings import rules
 from holdfast.kube import Json
 from holdfast.kube.workloads import ZONE, is_schedulable
 from holdfast.scenario.incident import WorkloadIncident
 from holdfast.scenario.injection import disturbances, lost_nodes
-from holdfast.scenario.injection.injector import warm_up
-from holdfast.scenario.judging.blame import record_causes
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import all_pods
 from holdfast.scenario.world import World
-from holdfast.stores.common.store import Store
 from holdfast.verdicts.verdict import Measurement
+lazy from holdfast.checks.web.reach.proof import has_website_traffic, nodes_with_traffic
+lazy from holdfast.findings import rules
+lazy from holdfast.scenario.injection.injector import warm_up
+lazy from holdfast.scenario.judging.blame import record_causes
+lazy from holdfast.stores.common.store import Store
 
 
 @dataclass(slots=True)

@@ -10,17 +10,17 @@ from functools import partial
 from holdfast.base.english import the
 from holdfast.base.errors import Broken, Unknown
 from holdfast.base.explanation import Complaint
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
 from holdfast.checks import cold_start
-from holdfast.checks.lost_pods import lost_pods
-from holdfast.checks.workloads import hung_pod, liveness, replacement
-from holdfast.facts.inferences import attach_inference
 from holdfast.scenario.incident import Incident
-from holdfast.scenario.injection import injector as fault_injection
 from holdfast.scenario.platform.workloads import Pod, Workload, have_all_pods_ready
 from holdfast.scenario.world import World
-from holdfast.stores.common.base_store import BaseStore
+lazy from holdfast.base.matchers import ComplaintMatcher, without_complaints
+lazy from holdfast.checks.lost_pods import lost_pods
+lazy from holdfast.checks.workloads import hung_pod, liveness, replacement
+lazy from holdfast.facts.inferences import attach_inference
+lazy from holdfast.scenario.injection import injector as fault_injection
+lazy from holdfast.stores.common.base_store import BaseStore
 
 WHOLE_SYSTEM, WEBSITE = "whole system", "website"
 _LAST_CHECK_S = 2.0  # how long a store is still polled if its limit has already passed

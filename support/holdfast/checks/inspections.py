@@ -7,7 +7,6 @@ from typing import cast
 
 from holdfast.base.english import the
 from holdfast.base.errors import Unknown
-from holdfast.base.expect import expect
 from holdfast.checks import volumes
 from holdfast.checks.autoscaler import autoscaler
 from holdfast.checks.configuration import configuration, in_use
@@ -18,9 +17,10 @@ from holdfast.scenario.inspections.results import Inspection, conforms_to_profil
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import Workload
 from holdfast.scenario.world import World
-from holdfast.stores.common.base_store import BaseStore, find_any_store, no_primary_skip
-from holdfast.stores.common.health_checks import InspectedMembers, InspectedPrimary
-from holdfast.stores.common.store import Store
+lazy from holdfast.base.expect import expect
+lazy from holdfast.stores.common.base_store import BaseStore, find_any_store, no_primary_skip
+lazy from holdfast.stores.common.health_checks import InspectedMembers, InspectedPrimary
+lazy from holdfast.stores.common.store import Store
 
 type LookUp = Callable[[World], object]  # returns the object that the following Then steps check
 

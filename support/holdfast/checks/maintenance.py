@@ -9,9 +9,7 @@ from typing import cast
 
 from holdfast.base.errors import Broken, ExitCode, Refusal, Skipped, Unknown
 from holdfast.base.explanation import Complaint, Explanation
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, adaptive_interval
-from holdfast.checks import budgets, failure_domains
 from holdfast.checks.workloads.replacement import start_counting_requests
 from holdfast.facts.attach import attach_table
 from holdfast.facts.caveats import attach_caveat
@@ -29,8 +27,10 @@ from holdfast.scenario.injection.victim import Victim, VictimAction, incident_ac
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.store_workload import StoreWorkload
 from holdfast.scenario.world import World
-from holdfast.stores.common.base_store import BaseStore, find_any_store
 from holdfast.stores.common.failover import prepare_failover, prepare_store_incident
+lazy from holdfast.base.matchers import ComplaintMatcher, without_complaints
+lazy from holdfast.checks import budgets, failure_domains
+lazy from holdfast.stores.common.base_store import BaseStore, find_any_store
 
 _DRAINED = "is drained"
 MAX_CORDON_S = 480.0  # the five minutes that are promised for the drain, plus time to judge it

@@ -12,7 +12,6 @@ from typing import ClassVar
 from holdfast.base.english import the
 from holdfast.base.errors import Skipped, Unknown
 from holdfast.base.hosts import with_port
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.facts.attach import attach_text
 from holdfast.facts.caveats import attach_caveat
 from holdfast.kube import ApiError
@@ -25,12 +24,13 @@ from holdfast.observer.clients.reachability import (
     try_targets,
     try_tcp_connects,
 )
-from holdfast.observer.probe_pods import CONTAINER, ProbePod, ProbePods
 from holdfast.profiles.stores import Server
 from holdfast.profiles.workload import WorkloadSection
 from holdfast.scenario.inspections.results import TimedResponses
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import Pod
+lazy from holdfast.base.matchers import ComplaintMatcher, without_complaints
+lazy from holdfast.observer.probe_pods import CONTAINER, ProbePod, ProbePods
 
 _CONNECT_TIMEOUT_S = 5.0  # longer than the promised time, so that a slow connection is measured
 _BLOCKED_AFTER_S = 5.0  # an open connection responds at once

@@ -9,36 +9,36 @@ from itertools import chain
 
 from holdfast.base.errors import Unknown
 from holdfast.base.explanation import Complaint, Explanation
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
 from holdfast.checks import failure_domains
-from holdfast.checks.web.reach.proof import has_website_traffic, nodes_with_traffic
 from holdfast.checks.workloads.replacement import await_all_replicas
 from holdfast.facts.attach import attach_measurements
 from holdfast.faults import means
 from holdfast.faults.nodes import NodeFailure
-from holdfast.findings import rules
-from holdfast.kube import Json, control_plane
 from holdfast.kube.workloads import claims_of
 from holdfast.observer.placement import CONTROL_PLANE
 from holdfast.profiles.stores import DATABASE, Server
 from holdfast.scenario.incident import Incident
 from holdfast.scenario.injection.hits import Hit, Hits, Whom, WorkloadSelector, all_workloads, store, website
-from holdfast.scenario.injection.injector import affected_by_loss_of, injector, warm_up
 from holdfast.scenario.injection.lost_nodes import node_loss_fault
 from holdfast.scenario.injection.victim import VictimAction
-from holdfast.scenario.judging.blame import record_causes
-from holdfast.scenario.judging.judgement import MeasuredEndpoint
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import Pod, Workload, WorkloadState
 from holdfast.scenario.traffic import THROUGH, Traffic
 from holdfast.scenario.traffic.spec import TrafficSpec
 from holdfast.scenario.world import World
 from holdfast.stores.common import failures
-from holdfast.stores.common.store import Store
 from holdfast.verdicts import recovery_budget
 from holdfast.verdicts.downtime import Moment
 from holdfast.verdicts.verdict import Measurement, measure
+lazy from holdfast.base.matchers import ComplaintMatcher, without_complaints
+lazy from holdfast.checks.web.reach.proof import has_website_traffic, nodes_with_traffic
+lazy from holdfast.findings import rules
+lazy from holdfast.kube import Json, control_plane
+lazy from holdfast.scenario.injection.injector import affected_by_loss_of, injector, warm_up
+lazy from holdfast.scenario.judging.blame import record_causes
+lazy from holdfast.scenario.judging.judgement import MeasuredEndpoint
+lazy from holdfast.stores.common.store import Store
 
 _MAX_POD_MOVES = 4  # pods that are replaced until one is scheduled on the node
 # A verdict needs this many requests through each ingress node before the fault: five seconds at ten per second.

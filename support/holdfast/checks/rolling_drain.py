@@ -9,12 +9,8 @@ from math import inf, nextafter
 
 from holdfast.base.english import counted
 from holdfast.base.errors import Broken, Skipped, Unknown, explanation_of
-from holdfast.base.expect import expect
 from holdfast.base.explanation import Complaint, Detail, Explanation
-from holdfast.checks import budgets, maintenance
-from holdfast.checks.endurance.measuring import keep_measuring
 from holdfast.checks.failure_domains import LostFailureDomain
-from holdfast.checks.web.causes import causes_of_errors
 from holdfast.checks.workloads.fault_window import FaultWindow, measure_window
 from holdfast.checks.workloads.replacement import start_counting_requests
 from holdfast.facts.attach import attach_table
@@ -22,18 +18,8 @@ from holdfast.facts.caveats import attach_caveat
 from holdfast.faults import means
 from holdfast.faults.drain import why_no_drain
 from holdfast.observer.placement import CONTROL_PLANE
-from holdfast.scenario.guards.safety import PassedSafetyChecks
 from holdfast.scenario.injection.hits import Hit, Whom, all_workloads
-from holdfast.scenario.injection.injector import injector
 from holdfast.scenario.injection.victim import Victim, incident_action
-from holdfast.scenario.judging.blame import record_causes
-from holdfast.scenario.judging.judgement import (
-    DowntimeJudgement,
-    ExplainedVerdict,
-    MeasuredEndpoint,
-    ReportRow,
-    keeps_the_promise,
-)
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import Workload, all_pods
 from holdfast.scenario.traffic.watch import FULL_RECOVERY_S
@@ -42,6 +28,20 @@ from holdfast.verdicts.attempts import Attempt, Journal
 from holdfast.verdicts.downtime import Moment
 from holdfast.verdicts.unobserved import require_observed
 from holdfast.verdicts.verdict import describe_own_failures
+lazy from holdfast.base.expect import expect
+lazy from holdfast.checks import budgets, maintenance
+lazy from holdfast.checks.endurance.measuring import keep_measuring
+lazy from holdfast.checks.web.causes import causes_of_errors
+lazy from holdfast.scenario.guards.safety import PassedSafetyChecks
+lazy from holdfast.scenario.injection.injector import injector
+lazy from holdfast.scenario.judging.blame import record_causes
+lazy from holdfast.scenario.judging.judgement import (
+    DowntimeJudgement,
+    ExplainedVerdict,
+    MeasuredEndpoint,
+    ReportRow,
+    keeps_the_promise,
+)
 
 _EMPTY_WITHIN_S = 300.0
 _HEALTHY_WITHIN_S = 300.0  # after the uncordon; a replica may have to catch up first

@@ -9,16 +9,10 @@ from math import ceil, inf
 
 from holdfast.base.errors import Unknown
 from holdfast.base.explanation import Complaint, Explanation
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.checks import sample
-from holdfast.checks.autoscaler.latency import read_latency
-from holdfast.checks.autoscaler.peak_record import LoadPeak
-from holdfast.checks.web.causes import causes_of_errors
 from holdfast.checks.workloads import fault_window, rollout
 from holdfast.checks.workloads.replacement import Deletion, SampleStart, await_all_replicas
 from holdfast.profiles.stores import CACHE
 from holdfast.scenario.incident import Incident
-from holdfast.scenario.judging.outages import longest_gaps
 from holdfast.scenario.platform.workloads import Pod
 from holdfast.scenario.traffic import INSTANCES, Traffic, Writers
 from holdfast.scenario.world import AboutTraffic, World
@@ -35,6 +29,12 @@ from holdfast.verdicts.own_load import (
 )
 from holdfast.verdicts.unobserved import UnobservedPeriod, require_observed
 from holdfast.verdicts.verdict import compute_service_statistics, describe_own_failures
+lazy from holdfast.base.matchers import ComplaintMatcher, without_complaints
+lazy from holdfast.checks import sample
+lazy from holdfast.checks.autoscaler.latency import read_latency
+lazy from holdfast.checks.autoscaler.peak_record import LoadPeak
+lazy from holdfast.checks.web.causes import causes_of_errors
+lazy from holdfast.scenario.judging.outages import longest_gaps
 
 _MIN_REQUESTS_FOR_MEDIAN = 20
 _MIN_REQUESTS_IN_LOAD_SPIKE = 1000  # so that 0.1 % is one request

@@ -6,8 +6,6 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
 from holdfast.base.errors import Broken, Skipped, Unknown
-from holdfast.base.expect import expect
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Deadline
 from holdfast.checks.dependencies import used_store
 from holdfast.checks.web.visitors import PATIENT, PageTraffic
@@ -21,6 +19,8 @@ from holdfast.scenario.injection.hits import Hit, Whom, website
 from holdfast.scenario.platform.workloads import Pod, Workload
 from holdfast.scenario.world import World
 from holdfast.verdicts.attempts import Attempt
+lazy from holdfast.base.expect import expect
+lazy from holdfast.base.matchers import ComplaintMatcher, without_complaints
 
 SILENCE = Hit(means.DROP, Whom.ALL, website)  # the packets are dropped in the website's pods; the store keeps running
 _MIN_REQUESTS = 30  # that begin during the fault

@@ -13,17 +13,14 @@ from holdfast.checks.autoscaler import manual_scaling
 from holdfast.checks.autoscaler.autoscaler import autoscaled_workload
 from holdfast.checks.autoscaler.manual_scaling import WrongSize
 from holdfast.checks.full_recovery import WEBSITE, PodsLostAtOnce
-from holdfast.checks.web.reach.proof import pods_with_traffic
 from holdfast.checks.workloads import hung_pod, pressure, replacement, rollout
 from holdfast.faults import means
 from holdfast.faults.means import Means
 from holdfast.profiles.stores import CACHE, DATABASE
-from holdfast.scenario.guards.pod_data.guard import data_at_risk
 from holdfast.scenario.incident import inject
 from holdfast.scenario.injection import disturbances
 from holdfast.scenario.injection.disturbances import FaultFactory
 from holdfast.scenario.injection.hits import Hit, Whom, WorkloadSelector, all_workloads, application, website
-from holdfast.scenario.injection.injector import injector
 from holdfast.scenario.injection.victim import (
     CRASHES,
     HANGS,
@@ -41,6 +38,9 @@ from holdfast.scenario.injection.victim import (
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import Pod, PodLoss, Workload, simultaneous_loss
 from holdfast.scenario.world import World
+lazy from holdfast.checks.web.reach.proof import pods_with_traffic
+lazy from holdfast.scenario.guards.pod_data.guard import data_at_risk
+lazy from holdfast.scenario.injection.injector import injector
 
 
 def generic_victims(workloads: Iterable[str], nouns: Sequence[str] = (DATABASE, CACHE)) -> list[Victim]:

@@ -7,7 +7,6 @@ from dataclasses import dataclass
 
 from holdfast.base.english import the
 from holdfast.base.errors import Unknown, explanation_of
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.kube import Json
 from holdfast.kube.quantities import amount
 from holdfast.kube.references import reference_to, resolve
@@ -21,7 +20,8 @@ from holdfast.scenario.platform import workloads
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.mounts import mount_point
 from holdfast.scenario.platform.workloads import Pod, read_pod
-from holdfast.stores.common.base_store import find_any_store
+lazy from holdfast.base.matchers import ComplaintMatcher, without_complaints
+lazy from holdfast.stores.common.base_store import find_any_store
 
 
 @dataclass(frozen=True, slots=True)

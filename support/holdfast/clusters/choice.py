@@ -14,10 +14,10 @@ from holdfast.clusters import lab
 from holdfast.clusters.base import ClusterProvider
 from holdfast.clusters.existing import EXISTING, ExistingProvider
 from holdfast.kube import ApiError, Cluster
-from holdfast.kube.kubeconfig import read
 from holdfast.profiles import DEFAULT_PROFILE, Profile, known_profiles, load_profile, profile_names
 from holdfast.profiles.examples import wants_compose
 from holdfast.profiles.values import KUBERNETES
+lazy from holdfast.kube.kubeconfig import read
 
 _DEFAULT_KUBECONFIG = "~/.kube/config"
 # Most pods, including CI jobs, have a service account. That is no reason to test their cluster, so it is opt-in.

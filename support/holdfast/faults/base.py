@@ -20,13 +20,9 @@ from typing import Any, Protocol, runtime_checkable
 from holdfast.base.errors import ExitCode, Refusal, unsafe_target
 from holdfast.base.explanation import Explanation
 from holdfast.base.waiting import SYSTEM_CLOCK
-from holdfast.faults import intents
 from holdfast.faults.changes import REVERTING_ACCOUNTS
 from holdfast.faults.guards import BlastRadius
-from holdfast.faults.intents import ByItself, ByPatch, ClusterRecords, Intent, Remedy
-from holdfast.faults.proof import FaultFailed
 from holdfast.faults.stop import StopMonitor
-from holdfast.findings.finding import Finding
 from holdfast.kube.admission import NotAdmitted, denial_message, raise_only_denials, skip_if_denied
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import ApiError, NotFound
@@ -34,6 +30,10 @@ from holdfast.kube.rbac import Permission
 from holdfast.kube.references import resolve
 from holdfast.observer.run import ObserverError
 from holdfast.profiles.observer import OWN_IMAGE
+lazy from holdfast.faults import intents
+lazy from holdfast.faults.intents import ByItself, ByPatch, ClusterRecords, Intent, Remedy
+lazy from holdfast.faults.proof import FaultFailed
+lazy from holdfast.findings.finding import Finding
 
 _JANITOR_GRACE_S = 10.0  # grace period after a fault expires, before the janitor reverts it
 _QUICK_INJECTION_S = 1.0  # most faults are injected within this time

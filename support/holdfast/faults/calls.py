@@ -7,16 +7,16 @@ import secrets
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 
-from hamcrest import equal_to
+lazy from hamcrest import equal_to
 
 from holdfast.faults import effects
-from holdfast.faults.intents import InContainer, Remedy
 from holdfast.faults.processes import ContainerRef, container_state, execute
-from holdfast.faults.proof import FaultFailed, wait_for_evidence
 from holdfast.faults.spec import EXEC_IN_PODS, BaseFault, FaultSpec
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import NotFound
 from holdfast.kube.execution import ExecResult
+lazy from holdfast.faults.intents import InContainer, Remedy
+lazy from holdfast.faults.proof import FaultFailed, wait_for_evidence
 
 _NO_PLAN = "none"
 

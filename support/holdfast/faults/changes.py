@@ -6,11 +6,11 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import Any, Literal
 
-from holdfast.faults.intents import ByPatch
-from holdfast.faults.janitor_agent.restoring import value_at
 from holdfast.kube import ApiError, Json
 from holdfast.kube.admission import KYVERNO_API, NotAdmitted, denial_message, not_admitted, skip_if_denied
 from holdfast.kube.client import Cluster
+lazy from holdfast.faults.intents import ByPatch
+lazy from holdfast.faults.janitor_agent.restoring import value_at
 
 FlatFields = dict[tuple[str, ...], Any]  # the values of a nested structure, by path
 REVERTING_ACCOUNTS = "this account and the ServiceAccount holdfast/janitor"

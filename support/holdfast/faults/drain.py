@@ -9,23 +9,18 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 import yaml
-from hamcrest import equal_to
+lazy from hamcrest import equal_to
 
 from holdfast.base.errors import Skipped, unsafe_target
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
 from holdfast.faults import effects
-from holdfast.faults.intents import Remedy
 from holdfast.faults.node_agent.fault import JobSettings
 from holdfast.faults.node_agent.job import ArmedJob
-from holdfast.faults.node_agent.placement import uncordon_placement
-from holdfast.faults.node_agent.program.uncordon import cordon_patch, uncordon_patch
 from holdfast.faults.opt_ins import why_not_allowed
-from holdfast.faults.proof import FaultFailed, wait_for_evidence
 from holdfast.faults.spec import BaseFault, FaultSpec, OptIn
 from holdfast.faults.stop import Stopped
 from holdfast.kube import ApiError, Cluster, Json, NotFound
 from holdfast.kube.admission import ignoring_deferral, raise_only_denials
-from holdfast.kube.data_mounts import eviction_may_erase_data
 from holdfast.kube.errors import Conflict
 from holdfast.kube.lookups import find
 from holdfast.kube.owned import apply_owned
@@ -34,6 +29,11 @@ from holdfast.kube.references import describe_all, reference_to, resolve
 from holdfast.kube.workloads import is_finished, is_schedulable
 from holdfast.observer.install import NAMESPACE, RESTRICTED
 from holdfast.profiles import Profile
+lazy from holdfast.faults.intents import Remedy
+lazy from holdfast.faults.node_agent.placement import uncordon_placement
+lazy from holdfast.faults.node_agent.program.uncordon import cordon_patch, uncordon_patch
+lazy from holdfast.faults.proof import FaultFailed, wait_for_evidence
+lazy from holdfast.kube.data_mounts import eviction_may_erase_data
 
 _SERVICE_ACCOUNT = "uncordon"
 _EVICTION_RETRY_S = 2.0

@@ -10,9 +10,6 @@ from functools import partial
 from itertools import chain
 
 from holdfast.base.errors import ExitCode, Refusal, Skipped, unsafe_target
-from holdfast.faults import intents
-from holdfast.faults.intents import Intent
-from holdfast.faults.lease import janitor_of
 from holdfast.faults.opt_ins import why_not_allowed
 from holdfast.kube import Json
 from holdfast.kube.client import Cluster
@@ -30,6 +27,9 @@ from holdfast.kube.workloads import (
 from holdfast.observer.install import NAMESPACE
 from holdfast.observer.placement import CONTROL_PLANE
 from holdfast.profiles.overrides import Allow
+lazy from holdfast.faults import intents
+lazy from holdfast.faults.intents import Intent
+lazy from holdfast.faults.lease import janitor_of
 
 MAX_FAULT_DURATION_S = 600.0  # longest fault: twice what any shipped scenario needs
 _MAX_ACTIVE_FAULTS = 4  # concurrent faults of one run; no shipped scenario needs more

@@ -10,18 +10,18 @@ import contextlib
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 
-from hamcrest import equal_to
+lazy from hamcrest import equal_to
 
 from holdfast.base.errors import Skipped
 from holdfast.base.waiting import Deadline
 from holdfast.faults import effects
 from holdfast.faults.changes import SpecChange, reverted_object_names
-from holdfast.faults.intents import Remedy
 from holdfast.faults.processes import ContainerRef, container_state, require_pod_ready
-from holdfast.faults.proof import FaultFailed, wait_for_evidence
 from holdfast.faults.spec import BaseFault, DryRunner, DryRunTarget, FaultSpec
 from holdfast.kube import Cluster, Json, NotFound
 from holdfast.kube.rbac import Permission
+lazy from holdfast.faults.intents import Remedy
+lazy from holdfast.faults.proof import FaultFailed, wait_for_evidence
 
 INVALID_IMAGE = "holdfast.invalid/STOPPED"  # a repository's name must be in lower case
 _PATCH_PODS = Permission("patch", "pods")

@@ -10,7 +10,6 @@ from collections.abc import Sequence
 from dataclasses import asdict, dataclass, field
 from typing import Any
 
-from holdfast.faults.janitor_agent import removing, restoring
 from holdfast.kube import Json
 from holdfast.kube.admission import skip_if_denied
 from holdfast.kube.client import Cluster
@@ -20,6 +19,7 @@ from holdfast.kube.lookups import find
 from holdfast.kube.owned import delete_owned
 from holdfast.migrations.fault_records import convert_revert_step
 from holdfast.observer.install import NAMESPACE
+lazy from holdfast.faults.janitor_agent import removing, restoring
 
 INTENT = "holdfast.dev/intent"
 RUN = "holdfast.dev/run"

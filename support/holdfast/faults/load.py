@@ -5,18 +5,18 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from hamcrest import equal_to
+lazy from hamcrest import equal_to
 
 from holdfast.base.waiting import Deadline
 from holdfast.faults import effects
 from holdfast.faults.guards import LOAD_FAULT_KIND
-from holdfast.faults.intents import ByItself, Remedy
-from holdfast.faults.proof import wait_for_evidence
 from holdfast.faults.spec import BaseFault, FaultSpec
 from holdfast.kube.client import Cluster
 from holdfast.kube.rbac import Permission
 from holdfast.observer.install import NAMESPACE
 from holdfast.observer.load import LoadRun
+lazy from holdfast.faults.intents import ByItself, Remedy
+lazy from holdfast.faults.proof import wait_for_evidence
 
 
 @dataclass(slots=True)

@@ -6,18 +6,18 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field, replace
 from enum import StrEnum
 
-from hamcrest import empty, equal_to
+lazy from hamcrest import empty, equal_to
 
 from holdfast.base.waiting import Deadline
 from holdfast.clusters.base import NodeFaults
 from holdfast.faults import effects
 from holdfast.faults.guards import require_safe_node
-from holdfast.faults.intents import ByPlatform, Remedy
-from holdfast.faults.proof import FaultFailed, wait_for_evidence
 from holdfast.faults.spec import BaseFault, FaultSpec
 from holdfast.kube.client import Cluster
 from holdfast.kube.rbac import Permission
 from holdfast.kube.workloads import is_ready
+lazy from holdfast.faults.intents import ByPlatform, Remedy
+lazy from holdfast.faults.proof import FaultFailed, wait_for_evidence
 
 # Kubernetes puts these taints on a failed node, and evicts each pod when its toleration has expired.
 _NODE_FAILURE_TAINTS = ("node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable")

@@ -5,19 +5,19 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 
-from hamcrest import equal_to
+lazy from hamcrest import equal_to
 
 from holdfast.base.waiting import Deadline
 from holdfast.faults import effects
 from holdfast.faults.base import NothingToRevert
 from holdfast.faults.processes import require_pod_ready
-from holdfast.faults.proof import wait_for_evidence
 from holdfast.faults.spec import BaseFault, DryRunner, DryRunTarget, FaultSpec
 from holdfast.kube.admission import raise_only_denials
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import ApiError
 from holdfast.kube.lookups import uid_of
 from holdfast.kube.rbac import Permission
+lazy from holdfast.faults.proof import wait_for_evidence
 
 # Grace period of a forced deletion. With 0 the API server forgets the pod at once, and a successor of the same name
 # could open files that the old one still writes. The processes get no more time either way.

@@ -5,20 +5,20 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 
-from hamcrest import equal_to
+lazy from hamcrest import equal_to
 
 from holdfast.base.errors import unsafe_target
 from holdfast.faults import effects
 from holdfast.faults.changes import SpecChange, reverted_object_names
-from holdfast.faults.intents import Remedy
 from holdfast.faults.processes import ContainerRef, execute
-from holdfast.faults.proof import FaultFailed, wait_for_evidence
 from holdfast.faults.spec import EXEC_IN_PODS, BaseFault, DryRunner, DryRunTarget, FaultSpec
 from holdfast.kube import Json
 from holdfast.kube.client import Cluster
 from holdfast.kube.rbac import Permission
 from holdfast.kube.selectors import selects
 from holdfast.observer.clients.reachability import ConnectionOutcome, ConnectionTarget, try_targets, try_tcp_connects
+lazy from holdfast.faults.intents import Remedy
+lazy from holdfast.faults.proof import FaultFailed, wait_for_evidence
 
 _KIND = "networkpolicies"
 _CONNECT_TIMEOUT_S = 2.0  # a connection inside the cluster takes milliseconds

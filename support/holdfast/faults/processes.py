@@ -7,14 +7,12 @@ import re
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 
-from hamcrest import equal_to, not_
+lazy from hamcrest import equal_to, not_
 
 from holdfast.base.errors import unsafe_target
 from holdfast.base.explanation import Explanation
 from holdfast.base.waiting import Deadline
 from holdfast.faults import effects, scripts
-from holdfast.faults.intents import InContainer, Remedy
-from holdfast.faults.proof import FaultFailed, wait_for_evidence
 from holdfast.faults.scripts import Processes
 from holdfast.faults.spec import EXEC_IN_PODS, BaseFault, FaultSpec
 from holdfast.kube import Json
@@ -22,6 +20,8 @@ from holdfast.kube.client import Cluster
 from holdfast.kube.errors import ApiError, NotFound
 from holdfast.kube.execution import ExecResult
 from holdfast.kube.workloads import is_ready
+lazy from holdfast.faults.intents import InContainer, Remedy
+lazy from holdfast.faults.proof import FaultFailed, wait_for_evidence
 
 _COMMAND_TIMEOUT_S = 10.0  # the commands take milliseconds
 _MAX_ERROR_CHARS = 2000

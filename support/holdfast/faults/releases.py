@@ -5,16 +5,14 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 
-from hamcrest import equal_to, is_not
-from hamcrest.core.matcher import Matcher
+lazy from hamcrest import equal_to, is_not
+lazy from hamcrest.core.matcher import Matcher
 
 from holdfast.base.errors import unsafe_target
 from holdfast.base.waiting import Deadline
 from holdfast.faults import effects
 from holdfast.faults.changes import SpecChange, reverted_object_names
 from holdfast.faults.guards import reject_paused
-from holdfast.faults.intents import ByDeletion, Remedy
-from holdfast.faults.proof import FaultFailed, wait_for_evidence
 from holdfast.faults.spec import BaseFault, FaultSpec
 from holdfast.kube import Json
 from holdfast.kube.admission import denial_message, not_admitted
@@ -22,6 +20,8 @@ from holdfast.kube.client import Cluster
 from holdfast.kube.rbac import Permission
 from holdfast.kube.selectors import format_selector
 from holdfast.kube.workloads import desired_pod_count
+lazy from holdfast.faults.intents import ByDeletion, Remedy
+lazy from holdfast.faults.proof import FaultFailed, wait_for_evidence
 
 DEFECTIVE = {"holdfast.dev/defective": "true"}  # a label in `change` that means the same as `defective`
 _DEPLOYMENTS, _REPLICA_SETS = "deployments", "replicasets"

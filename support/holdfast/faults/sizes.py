@@ -5,19 +5,19 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 
-from hamcrest import equal_to
+lazy from hamcrest import equal_to
 
 from holdfast.base.errors import unsafe_target
 from holdfast.base.waiting import Deadline
 from holdfast.faults import effects
 from holdfast.faults.changes import SpecChange, reverted_object_names
-from holdfast.faults.intents import Remedy
-from holdfast.faults.janitor_agent.restoring import fields_of, is_ours
-from holdfast.faults.proof import FaultFailed, wait_for_evidence
 from holdfast.faults.spec import BaseFault, DryRunner, DryRunTarget, FaultSpec
 from holdfast.kube import Json
 from holdfast.kube.client import Cluster
 from holdfast.kube.rbac import Permission
+lazy from holdfast.faults.intents import Remedy
+lazy from holdfast.faults.janitor_agent.restoring import fields_of, is_ours
+lazy from holdfast.faults.proof import FaultFailed, wait_for_evidence
 
 # The maximum for any fault: an earlier revert by the janitor could be mistaken for the HPA's.
 _CORRECTION_TIMEOUT_S = 600.0

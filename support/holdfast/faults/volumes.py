@@ -5,15 +5,12 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 
-from hamcrest import equal_to, greater_than
+lazy from hamcrest import equal_to, greater_than
 
 from holdfast.base.errors import Refusal, unsafe_target
 from holdfast.base.waiting import Deadline
 from holdfast.faults import effects
-from holdfast.faults.intents import InContainer, Remedy
-from holdfast.faults.node_agent.program import mounts
 from holdfast.faults.processes import ContainerRef, ExecFault, container_state
-from holdfast.faults.proof import FaultFailed, wait_for_evidence
 from holdfast.faults.spec import EXEC_IN_PODS, FaultSpec
 from holdfast.kube import Json
 from holdfast.kube.client import Cluster
@@ -21,6 +18,9 @@ from holdfast.kube.errors import ApiError
 from holdfast.kube.execution import ExecResult
 from holdfast.kube.quantities import amount
 from holdfast.kube.workloads import claims_of
+lazy from holdfast.faults.intents import InContainer, Remedy
+lazy from holdfast.faults.node_agent.program import mounts
+lazy from holdfast.faults.proof import FaultFailed, wait_for_evidence
 
 _FILLER = ".holdfast-full"  # the filler file in the volume's root; a second file takes the last blocks
 _COMMAND_TIMEOUT_S = 30.0  # allocating a gibibyte takes milliseconds, but the last blocks are really written

@@ -18,20 +18,20 @@ from holdfast.base.terminal import activity
 from holdfast.facts.caveats import attach_caveat
 from holdfast.facts.redaction import REDACTOR, redact
 from holdfast.journeys import script
-from holdfast.journeys.readiness import await_website
 from holdfast.journeys.script import IdAllocator, Script, Step
 from holdfast.journeys.signing_in import SignInCertainty, credential_names
-from holdfast.journeys.site_settings import build_site_settings, sends_credentials
 from holdfast.observer.agent.failure import NetworkFailure
-from holdfast.observer.agent.journeys.performer import SEQ, ActionResult
-from holdfast.observer.agent.journeys.sign_in import apply_grant, session_uses_grant
-from holdfast.observer.agent.web import TOO_MANY_REQUESTS
-from holdfast.observer.clients.http import UNVERIFIED_REMEDY
 from holdfast.observer.run import ObserverError
 from holdfast.profiles.actions import Action
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.traffic import Traffic
 from holdfast.verdicts.attempts import Attempt
+lazy from holdfast.journeys.readiness import await_website
+lazy from holdfast.journeys.site_settings import build_site_settings, sends_credentials
+lazy from holdfast.observer.agent.journeys.performer import SEQ, ActionResult
+lazy from holdfast.observer.agent.journeys.sign_in import apply_grant, session_uses_grant
+lazy from holdfast.observer.agent.web import TOO_MANY_REQUESTS
+lazy from holdfast.observer.clients.http import UNVERIFIED_REMEDY
 
 if TYPE_CHECKING:  # a dataclass would resolve a lazy import for its field
     from holdfast.observer.agent.journeys.sign_in import Grant

@@ -17,32 +17,32 @@ from holdfast.base.errors import Broken, Unknown, explanation_of
 from holdfast.base.explanation import Detail, Explanation
 from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.facts.caveats import attach_caveat
-from holdfast.journeys import loss_detection, script, unique_ids
 from holdfast.journeys.customer import Customer, Session, describe_website, explain_wrong_answer
-from holdfast.journeys.data_loss_window import has_team_change
-from holdfast.journeys.lasting_writes import require_writes_are_removed
-from holdfast.journeys.once import perform
-from holdfast.journeys.records import (
-    VISIBILITY_TIMEOUT_S,
-    Records,
-    count_outcomes,
-    count_possibly_stored,
-    describe_leftover_records,
-)
-from holdfast.journeys.removal import RecordRemoval, SentWrite
 from holdfast.journeys.script import Script
-from holdfast.observer.agent.journeys.performer import SEQ, ActionResult, values_of_write
-from holdfast.observer.leftovers import LeftoverCounter
 from holdfast.observer.plan import MAX_PROBE_RUN_S, JourneyProbe, ProbePlan
 from holdfast.profiles.actions import Action
 from holdfast.profiles.website import Journey
-from holdfast.scenario.guards.safety import require_free_space_in_stores
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.traffic import OUTSIDE, THROUGH, Traffic
 from holdfast.scenario.traffic.spec import TrafficSpec
 from holdfast.verdicts.attempts import Attempt
 from holdfast.verdicts.downtime import downtime
 from holdfast.verdicts.ledger import StoredRow, format_write_id
+lazy from holdfast.journeys import loss_detection, script, unique_ids
+lazy from holdfast.journeys.data_loss_window import has_team_change
+lazy from holdfast.journeys.lasting_writes import require_writes_are_removed
+lazy from holdfast.journeys.once import perform
+lazy from holdfast.journeys.records import (
+    VISIBILITY_TIMEOUT_S,
+    Records,
+    count_outcomes,
+    count_possibly_stored,
+    describe_leftover_records,
+)
+lazy from holdfast.journeys.removal import RecordRemoval, SentWrite
+lazy from holdfast.observer.agent.journeys.performer import SEQ, ActionResult, values_of_write
+lazy from holdfast.observer.leftovers import LeftoverCounter
+lazy from holdfast.scenario.guards.safety import require_free_space_in_stores
 
 WRITES = "writes"  # the name of the probe
 _MAX_REQUEST_RATE = 100.0  # per second; limited because each record must be read back and deleted individually

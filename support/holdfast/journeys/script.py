@@ -14,10 +14,10 @@ from holdfast.base.explanation import Explanation
 from holdfast.base.public_text import PUBLIC_TEXT
 from holdfast.facts.redaction import REDACTOR
 from holdfast.journeys.signing_in import SignInCertainty, is_signed_in, replaces_sign_in, sign_in_certainty, signs_out
-from holdfast.observer.agent.journeys import templates
 from holdfast.profiles import Profile, sentences
 from holdfast.profiles.actions import PLACEHOLDER, VERBS, Action, placeholders
 from holdfast.profiles.sentences import ActionMatch
+lazy from holdfast.observer.agent.journeys import templates
 
 Step = dict[str, Any]
 # Placeholder names and their values. Later pairs override earlier ones, and may refer to them.

@@ -8,8 +8,8 @@ from collections.abc import Mapping
 from enum import IntEnum
 from urllib.parse import urlencode
 
-from holdfast.observer.agent.journeys.sign_in_pages import REGISTRATION_PATTERN
 from holdfast.profiles.actions import Action, placeholders
+lazy from holdfast.observer.agent.journeys.sign_in_pages import REGISTRATION_PATTERN
 
 _SIGN_IN_NAME = re.compile(r"(?:signs|logs) (?:in|on)\b(?!.*(?:[,&]| and | then ))", re.IGNORECASE)
 _SIGN_IN_PATH = re.compile(r"/(?:(?:log|sign)[_-]?in|token|authenticate)/?(?:\?|$)", re.IGNORECASE)

@@ -27,9 +27,9 @@ import yaml
 
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.waiting import Deadline
-from holdfast.kube import oidc, proxies
 from holdfast.kube.kinds import Json
-from holdfast.kube.kubeconfig import KubeContext
+lazy from holdfast.kube import oidc, proxies
+lazy from holdfast.kube.kubeconfig import KubeContext
 
 RENEWAL_THREAD = "credential renewal"  # the name of its thread
 _ANNOUNCE_AFTER_S = 5.0  # a slower plugin is named on stderr, to explain the wait

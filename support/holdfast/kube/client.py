@@ -9,11 +9,11 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any, Literal, Protocol
 
 from holdfast.base.limits import Limits, api_timeout_s, scale_timeout
-from holdfast.kube import forwarding
 from holdfast.kube.clock import precise_timestamp
 from holdfast.kube.errors import ApiError, Forbidden, NotFound, NotKubernetes
 from holdfast.kube.execution import ExecResult, ExecSession, execute
 from holdfast.kube.kinds import Json, kind_of, kind_of_object
+lazy from holdfast.kube import forwarding
 
 if TYPE_CHECKING:  # it imports the `kubernetes` package, which is slow, and needed only from `connect` on
     from holdfast.kube.transport import ApiTransport

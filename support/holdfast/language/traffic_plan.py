@@ -14,7 +14,6 @@ from typing import Any
 
 from holdfast.base.paths import is_user_feature
 from holdfast.checks.full_recovery import WEBSITE
-from holdfast.checks.outcomes import HOW_TO_WRITE
 from holdfast.checks.web.visitors import JOURNEY_KINDS
 from holdfast.language import vocabulary
 from holdfast.language.grammar import is_disruptive
@@ -24,6 +23,7 @@ from holdfast.profiles.stores import CACHE, DATABASE, KINDS, member_of
 from holdfast.profiles.systems import systems_in
 from holdfast.scenario.injection.victim import Victim, VictimAction, fault_words_in
 from holdfast.scenario.traffic.streams import CUSTOMERS
+lazy from holdfast.checks.outcomes import HOW_TO_WRITE
 
 
 class Role(Enum):

@@ -7,7 +7,7 @@ from copy import deepcopy
 from typing import Any
 
 from holdfast.base.yaml_files import YamlKeyPath
-from holdfast.migrations.format1 import upgrade_table
+lazy from holdfast.migrations.format1 import upgrade_table
 
 _KINDS = ("Deployment", "StatefulSet", "DaemonSet")
 

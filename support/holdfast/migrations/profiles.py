@@ -9,7 +9,7 @@ from typing import Any
 
 from holdfast.base.paths import examples_dir
 from holdfast.migrations import profile_format1
-from holdfast.migrations.limits import convert_limit
+lazy from holdfast.migrations.limits import convert_limit
 
 # With these names of the observer's image, a node would pull it from a stranger's account on Docker Hub.
 _FORMER_IMAGES = ("holdfast/observer:1", "docker.io/holdfast/observer:1")

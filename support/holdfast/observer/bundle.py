@@ -13,10 +13,10 @@ from typing import Any
 from holdfast.base.errors import Refusal
 from holdfast.base.paths import package_dir
 from holdfast.observer import distributions
-from holdfast.observer.agent import bootstrap, store_modules
 from holdfast.observer.run import ObserverError
 from holdfast.profiles import Profile
 from holdfast.profiles.stores import KINDS
+lazy from holdfast.observer.agent import bootstrap, store_modules
 
 # What the agent imports, and what `Observer.ask_sql` and `ask_redis` need, which any step may call.
 # So all profiles whose stores need no extra have the same bundle, and share an observer.

@@ -13,13 +13,13 @@ from email.parser import HeaderParser
 from functools import cache
 from pathlib import Path
 
-from packaging.markers import Marker
-from packaging.requirements import InvalidRequirement, Requirement
-from packaging.specifiers import SpecifierSet
-from packaging.utils import canonicalize_name
+lazy from packaging.markers import Marker
+lazy from packaging.requirements import InvalidRequirement, Requirement
+lazy from packaging.specifiers import SpecifierSet
+lazy from packaging.utils import canonicalize_name
 
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.programs.installer import install_instructions
+lazy from holdfast.programs.installer import install_instructions
 
 _NATIVE = re.compile(r"\.(so(\.\d+)*|pyd|dylib|dll)$")
 # Outside site-packages, or of no use at run time. Scripts lie in bin/ after an installation with --target.

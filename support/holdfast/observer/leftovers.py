@@ -21,8 +21,8 @@ from holdfast.kube import ApiError, Cluster, NotFound
 from holdfast.kube.errors import Conflict
 from holdfast.kube.lookups import find
 from holdfast.kube.owned import require_not_foreign
-from holdfast.observer import presence
 from holdfast.observer.install import MANAGED, NAMESPACE
+lazy from holdfast.observer import presence
 
 LABEL = "holdfast.dev/leftovers"
 ALL = "all"  # instead of a prefix, for `holdfast status --forget`

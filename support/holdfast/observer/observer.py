@@ -12,13 +12,13 @@ from holdfast.base.errors import Unknown
 from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.observer import heartbeat
 from holdfast.observer.agent.failure import NetworkFailure
-from holdfast.observer.agent_client import OVERHEAD_S, Agent, HttpAnswer, http_answer
-from holdfast.observer.clients.http import HttpRequest
 from holdfast.observer.clients.sql import SqlResult
 from holdfast.observer.plan import JourneyProbe, ProbePlan
 from holdfast.observer.private import FetchedFacts
 from holdfast.observer.run import ObserverError, ProbeRun
 from holdfast.profiles.stores import KINDS
+lazy from holdfast.observer.agent_client import OVERHEAD_S, Agent, HttpAnswer, http_answer
+lazy from holdfast.observer.clients.http import HttpRequest
 
 __all__ = [
     "HttpAnswer",

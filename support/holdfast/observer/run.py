@@ -5,15 +5,15 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from typing import Any, Protocol
 
-from hamcrest import equal_to
+lazy from hamcrest import equal_to
 
 from holdfast.base.errors import Broken, ExplainedError, Unknown, explanation_of
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Clock, eventually, fixed_interval
-from holdfast.observer.clock import ClockReading
 from holdfast.observer.private import FetchedFacts
-from holdfast.observer.sample_progress import sample_progress
 from holdfast.verdicts.attempts import Attempt, Journal
+lazy from holdfast.base.matchers import ComplaintMatcher, without_complaints
+lazy from holdfast.observer.clock import ClockReading
+lazy from holdfast.observer.sample_progress import sample_progress
 
 JOURNAL_POLL_S = 0.25  # the poll interval for a journal
 _FLUSH_S = 0.01  # the poll interval while a known line is being flushed

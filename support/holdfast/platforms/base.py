@@ -16,19 +16,19 @@ from holdfast.base.limits import Limits
 from holdfast.base.settings import RunSettings
 from holdfast.clusters.base import NodeFaults
 from holdfast.facts.attach import Attachment
-from holdfast.facts.stored_secrets import OutputMasker
 from holdfast.faults.stop import StopMonitor
 from holdfast.kube import Cluster
 from holdfast.kube.clock import precise_timestamp
 from holdfast.kube.execution import ExecResult
-from holdfast.kube.locality import Resolve
 from holdfast.kube.lookups import certificates_in
-from holdfast.observer.leftovers import LeftoverBook
 from holdfast.observer.observer import Observer
 from holdfast.platforms.faults import FaultBuilder, FaultSession
 from holdfast.platforms.instances import InstanceReader
-from holdfast.platforms.local_leftovers import LocalBook
 from holdfast.profiles import Profile
+lazy from holdfast.facts.stored_secrets import OutputMasker
+lazy from holdfast.kube.locality import Resolve
+lazy from holdfast.observer.leftovers import LeftoverBook
+lazy from holdfast.platforms.local_leftovers import LocalBook
 
 ConfigSnapshot = Mapping[str, Mapping[str, Any]]  # "deployments orders" -> dotted name of a setting -> value
 

@@ -10,11 +10,11 @@ from enum import Enum, auto
 
 from holdfast.base.errors import Skipped
 from holdfast.base.explanation import Complaint
-from holdfast.findings import rules
-from holdfast.findings.finding import Finding
 from holdfast.kube import Json, NotFound
 from holdfast.kube.references import reference_to
 from holdfast.profiles import Profile
+lazy from holdfast.findings import rules
+lazy from holdfast.findings.finding import Finding
 
 
 @dataclass(frozen=True, slots=True)

@@ -11,8 +11,8 @@ from urllib.parse import urlsplit
 from pydantic import AfterValidator, BeforeValidator, Field, model_validator
 
 from holdfast.observer.agent.journeys import exact
-from holdfast.observer.agent.journeys.graphql import DOCUMENT
 from holdfast.profiles.section import Section
+lazy from holdfast.observer.agent.journeys.graphql import DOCUMENT
 
 # {name}, {secret:<secret>/<key>} or {env:<VARIABLE>}. Double braces escape it. The observer has a copy of this pattern.
 PLACEHOLDER = re.compile(r"\{\{[A-Za-z_]\w*\}\}|\{((?:secret|env):(?:[^{}]|\{\w+\})*|[A-Za-z_]\w*)\}", re.ASCII)

@@ -10,9 +10,9 @@ from pydantic import Field, field_validator, model_validator
 
 from holdfast.base.plugins import Plugins
 from holdfast.profiles.external import External
-from holdfast.profiles.tls import ClientTls
 from holdfast.profiles.values import REMOTE, VALIDATED_PLATFORM
 from holdfast.profiles.workload import WorkloadSection
+lazy from holdfast.profiles.tls import ClientTls
 
 Noun = str  # what features call a store, whatever its technology: one word, such as "queue"
 DATABASE, CACHE, QUEUE = "database", "cache", "queue"

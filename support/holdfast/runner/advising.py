@@ -12,19 +12,19 @@ from holdfast.base.errors import explanation_of
 from holdfast.base.explanation import Advice
 from holdfast.base.interrupts import is_stopping
 from holdfast.base.paths import is_user_feature
-from holdfast.checks.advice import Assessment, logs_to_read
-from holdfast.checks.web.observer_blocked import ObserverBlocked
 from holdfast.facts.attach import attach_text
 from holdfast.findings.commands import holdfast_test
-from holdfast.findings.finding import Finding
 from holdfast.report.formatter import settings_at_last_failure
 from holdfast.report.labels import promise_of
 from holdfast.report.scenario_ids import bare_name_of
 from holdfast.runner.feature_targets import target_of_feature
-from holdfast.runner.similar_promises import similar_promises
 from holdfast.runner.tags import promise_ids
-from holdfast.scenario.judging.blame import is_cited, suggested_fixes
 from holdfast.scenario.world import World
+lazy from holdfast.checks.advice import Assessment, logs_to_read
+lazy from holdfast.checks.web.observer_blocked import ObserverBlocked
+lazy from holdfast.findings.finding import Finding
+lazy from holdfast.runner.similar_promises import similar_promises
+lazy from holdfast.scenario.judging.blame import is_cited, suggested_fixes
 
 
 def attach_blamed_findings(world: World, step: Any) -> None:

@@ -8,13 +8,13 @@ from pathlib import Path
 from typing import Any
 
 from holdfast.checks.full_recovery import WEBSITE, WHOLE_SYSTEM
-from holdfast.checks.web.opened_page import NEEDS_A_PAGE, why_cannot_open
-from holdfast.journeys.client import traffic as client_traffic
 from holdfast.language import vocabulary
 from holdfast.language.grammar import is_disruptive
 from holdfast.language.own_steps import readings_of
 from holdfast.language.wording.reading import Reading, is_journey
 from holdfast.profiles import Profile
+lazy from holdfast.checks.web.opened_page import NEEDS_A_PAGE, why_cannot_open
+lazy from holdfast.journeys.client import traffic as client_traffic
 lazy from holdfast.watch.command_step import why_undefined
 
 _PAGE_STEPS, _READINESS_STEPS = "page_steps.py", "readiness_steps.py"

@@ -16,7 +16,6 @@ from holdfast.clusters.base import ClusterProvider
 from holdfast.clusters.existing import EXISTING
 from holdfast.facts.attach import attach_text
 from holdfast.facts.folders import results_dir
-from holdfast.faults import history, janitor
 from holdfast.faults.base import FaultRunner
 from holdfast.faults.guards import Guards, SharedPart
 from holdfast.faults.lease import RunLease
@@ -25,16 +24,17 @@ from holdfast.kube import ApiError, Cluster
 from holdfast.kube.admission import skip_if_denied
 from holdfast.kube.rollouts import why_cannot_roll_out
 from holdfast.observer import heartbeat
-from holdfast.observer.in_cluster import ClusterObserver
 from holdfast.observer.install import NAMESPACE
 from holdfast.observer.observer import Observer
 from holdfast.platforms.base import Platform
 from holdfast.profiles import Profile
 from holdfast.profiles.observer import OWN_IMAGE, PUBLIC_IMAGE, ObserverSection
-from holdfast.report.chat import announcements
 from holdfast.runner.console.formatter import print_run_stop
-from holdfast.scenario.guards.stop_conditions import StopConditions
 from holdfast.scenario.suite import FaultSession
+lazy from holdfast.faults import history, janitor
+lazy from holdfast.observer.in_cluster import ClusterObserver
+lazy from holdfast.report.chat import announcements
+lazy from holdfast.scenario.guards.stop_conditions import StopConditions
 
 IMAGE_VARIABLE = "HOLDFAST_CHOSEN_IMAGE"  # set for a run in a pod, which cannot know who has made its cluster
 

@@ -16,24 +16,24 @@ from holdfast.base.progress import ProgressReporter
 from holdfast.clusters import lab
 from holdfast.facts import folders
 from holdfast.facts.commands import read_commands
-from holdfast.facts.metrics import read_resource_usage
-from holdfast.report import first_page, report, run_record
-from holdfast.report.catalogue_page import CatalogueRow, SabotageSummary, own_tests_status, render
 from holdfast.report.changes import compare_and_store
 from holdfast.report.chat import messages
 from holdfast.report.exports.document import document_of
 from holdfast.report.exports.files import write_exports
 from holdfast.report.feature_text import protect_stored_names
 from holdfast.report.labels import RUN_ERROR_NAME
-from holdfast.report.metrics import read_latencies
 from holdfast.report.model import read_run
 from holdfast.report.outages import read_fault_outages
-from holdfast.report.proofs import read_proofs
 from holdfast.report.scenario_ids import bare_name_of
 from holdfast.report.summary import summary
 from holdfast.report.verdict import PromiseResults, RunVerdict, ScenarioResult, judge, read_raw_results, read_results
 from holdfast.runner.on_request import promises_on_request
 from holdfast.runner.tags import promise_ids
+lazy from holdfast.facts.metrics import read_resource_usage
+lazy from holdfast.report import first_page, report, run_record
+lazy from holdfast.report.catalogue_page import CatalogueRow, SabotageSummary, own_tests_status, render
+lazy from holdfast.report.metrics import read_latencies
+lazy from holdfast.report.proofs import read_proofs
 
 _SUMMARY = "summary.md"
 _MAX_RUNS_SEARCHED = 30  # how many runs are searched for a promise's latest verdict: about a month of nightly runs

@@ -23,7 +23,7 @@ from holdfast.profiles import GENERAL_FOLDERS, Profile
 from holdfast.profiles.stores import KINDS, QUEUE
 from holdfast.profiles.systems import SYSTEMS
 from holdfast.report.scenario_ids import id_of, stable_names_of, when_steps
-from holdfast.runner.agreed_limits import apply_limits
+lazy from holdfast.runner.agreed_limits import apply_limits
 
 _PER_STORE_TAG = "needs.web.uses"  # the tag of a feature that runs for each store of its website
 ANY_STORE = "the database or cache that it uses"

@@ -13,11 +13,9 @@ from typing import Any
 from behave.step_registry import StepRegistry
 
 from holdfast.base.paths import is_user_feature, resolved_source_file, system_of
-from holdfast.journeys import step_text, validation
 from holdfast.language import vocabulary
 from holdfast.language.own_steps import meaning_of, readings_of, registry
 from holdfast.language.step_faults import undeclared_fault_errors
-from holdfast.language.traffic_plan import mistakes_in, plan_of
 from holdfast.language.vocabulary import StepScope, WordsByType
 from holdfast.language.wording.reading import Reading, is_journey
 from holdfast.profiles import GENERAL_FOLDERS, Profile, known_profiles, profile_names
@@ -27,9 +25,11 @@ from holdfast.profiles.subject import narrow_profile
 from holdfast.profiles.systems import SYSTEMS, systems_in
 from holdfast.runner.basic_steps import find_unopened_pages, why_cannot_run
 from holdfast.runner.feature_targets import ANY_STORE, entries_tested_by, runs_for
-from holdfast.runner.tags import needs
 from holdfast.scenario.injection.disturbances import why_out_of_range
 from holdfast.scenario.injection.victim import Victim, fault_words_in
+lazy from holdfast.journeys import step_text, validation
+lazy from holdfast.language.traffic_plan import mistakes_in, plan_of
+lazy from holdfast.runner.tags import needs
 
 _PARAMETER = re.compile(r"\{(\w+):(\w+)\}")
 _NAMES_WEBSITE = re.compile(r"\bwebsite\b")

@@ -27,13 +27,13 @@ from holdfast.profiles import Profile
 from holdfast.profiles.stores import DATABASE, QUEUE
 from holdfast.profiles.workload import WorkloadSection
 from holdfast.programs import optional
-from holdfast.runner import netpol_preflight, rbac
-from holdfast.runner.run_hooks import hooks_for
 from holdfast.runner.tags import Tag
 from holdfast.runner.tags import needs as needs_among
 from holdfast.scenario.platform.store_workload import workload_class_for
-from holdfast.stores.common.external import opt_in
 from holdfast.stores.common.store_kind import KINDS
+lazy from holdfast.runner import netpol_preflight, rbac
+lazy from holdfast.runner.run_hooks import hooks_for
+lazy from holdfast.stores.common.external import opt_in
 lazy from holdfast.watch.command_step import declare_command
 
 T = TypeVar("T")

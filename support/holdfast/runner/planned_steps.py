@@ -13,19 +13,19 @@ from typing import Any
 
 from holdfast.base.errors import Unknown
 from holdfast.base.paths import is_user_feature
-from holdfast.checks import outcomes, served, shared_incidents
-from holdfast.checks.web.opened_page import PagesAreChecked
 from holdfast.checks.workloads.replacement import SampleStart
 from holdfast.language.traffic_plan import EVERY_STREAM, JUDGING, PlannedStep, Role, TrafficPlan, mistakes_in, plan_of
 from holdfast.runner.basic_steps import checks_a_page
 from holdfast.scenario.incident import Incident
 from holdfast.scenario.injection.injector import injector
-from holdfast.scenario.judging.outages import publish
 from holdfast.scenario.traffic import streams
 from holdfast.scenario.traffic.traffic_guard import start_traffic
 from holdfast.scenario.world import World
-from holdfast.stores.common.base_store import begin_writing, find_any_store
 from holdfast.stores.common.failover import Failover
+lazy from holdfast.checks import outcomes, served, shared_incidents
+lazy from holdfast.checks.web.opened_page import PagesAreChecked
+lazy from holdfast.scenario.judging.outages import publish
+lazy from holdfast.stores.common.base_store import begin_writing, find_any_store
 
 
 def run_step(world: World, scenario: Any, step: Any, run: Callable[[], None]) -> None:

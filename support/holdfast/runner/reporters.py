@@ -13,10 +13,10 @@ from behave.reporter.summary import SummaryReporter
 from holdfast.base.paths import is_user_feature, system_of
 from holdfast.facts.folders import results_dir
 from holdfast.report.labels import history_id_of
-from holdfast.report.unreached import TEAM_FEATURES, add_unreached
 from holdfast.runner import workspace
 from holdfast.runner.feature_targets import target_of_feature
 from holdfast.runner.order import selected_scenarios
+lazy from holdfast.report.unreached import TEAM_FEATURES, add_unreached
 
 
 class TimedSummary(SummaryReporter):  # type: ignore[misc]

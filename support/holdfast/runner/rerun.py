@@ -10,13 +10,13 @@ from typing import Any
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.facts.folders import results_dir, watch_marker_file
 from holdfast.facts.redaction import redact
-from holdfast.report import report
-from holdfast.report.attempts import read_failed_results
 from holdfast.report.behave_record import FINISHED_IDS_KEY, ONLY_FAILED_KEY
 from holdfast.report.dead_workers import report_lost_scenario
 from holdfast.report.labels import history_id_of
-from holdfast.report.unreached import TEAM_FEATURES, read_unreached
-from holdfast.report.verdict import parse_result
+lazy from holdfast.report import report
+lazy from holdfast.report.attempts import read_failed_results
+lazy from holdfast.report.unreached import TEAM_FEATURES, read_unreached
+lazy from holdfast.report.verdict import parse_result
 
 ARGUMENTS = ("-D", f"{ONLY_FAILED_KEY}=yes")  # for behave; HOLDFAST_RUN_DIR names the folder of the run
 FAILED_STEP_SUFFIX = ".red"  # the suffix of the file that records a failed step, in the results folder

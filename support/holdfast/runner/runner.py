@@ -37,19 +37,8 @@ from holdfast.report.behave_record import recorded
 from holdfast.report.console import RunnerNameFilter, escape_unencodable_output
 from holdfast.report.feature_text import protect_features
 from holdfast.report.labels import separate_duplicates
-from holdfast.runner import (
-    formatter_setup,
-    on_request,
-    outline_rows,
-    platform_choice,
-    shared_faults,
-    team_hooks,
-    workspace,
-)
-from holdfast.runner.console.formatter import ConsoleFormatter
 from holdfast.runner.feature_targets import expand_for_targets, may_run, target_of_feature
 from holdfast.runner.order import disruption_level_of, injects_faults, selected_scenarios
-from holdfast.runner.reading import allure_plan, behave_settings, mistakes, selection, unrequested_faults
 from holdfast.runner.reporters import replace_reporters
 from holdfast.runner.rerun import deselect_finished
 from holdfast.runner.scenario_checks import (
@@ -58,7 +47,18 @@ from holdfast.runner.scenario_checks import (
     reject_faults_without_configuration,
 )
 from holdfast.runner.workspace import require_holdfast_runner
-from holdfast.stores.common.external import opt_in
+lazy from holdfast.runner import (
+    formatter_setup,
+    on_request,
+    outline_rows,
+    platform_choice,
+    shared_faults,
+    team_hooks,
+    workspace,
+)
+lazy from holdfast.runner.console.formatter import ConsoleFormatter
+lazy from holdfast.runner.reading import allure_plan, behave_settings, mistakes, selection, unrequested_faults
+lazy from holdfast.stores.common.external import opt_in
 
 # behave has no setting for how it reads a file, and knows neither byte order marks nor no-break spaces.
 parser.parse_file = lambda filename, language=None: read(Path(filename), language)

@@ -10,13 +10,13 @@ from typing import Any
 from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.facts.attach import attach_text
 from holdfast.facts.timeline import AutoscalingTimeline, FaultTimeline, TimelineEvent
-from holdfast.report.timeline.autoscaling import attach_autoscaling
 from holdfast.report.timeline.storage import attach_timeline
 from holdfast.scenario.injection.injector import InjectedFault, find_injector
-from holdfast.scenario.judging.timeline import build_timeline
 from holdfast.scenario.world import World
 from holdfast.watch.changes.log import ChangeLog
 from holdfast.watch.changes.report import with_changes
+lazy from holdfast.report.timeline.autoscaling import attach_autoscaling
+lazy from holdfast.scenario.judging.timeline import build_timeline
 
 _OUTCOMES = {"passed": "passed", "failed": "failed", "error": "inconclusive"}  # by behave's status
 

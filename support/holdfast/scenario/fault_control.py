@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from holdfast.faults.base import Fault, Injection, Marker
-from holdfast.scenario.durations import end_failures
-from holdfast.scenario.injection.injector import injector, is_fault_ongoing, require_fault_injected
 from holdfast.scenario.platform.workloads import Pod
 from holdfast.scenario.world import World
+lazy from holdfast.scenario.durations import end_failures
+lazy from holdfast.scenario.injection.injector import injector, is_fault_ongoing, require_fault_injected
 
 
 class ScenarioFaults:

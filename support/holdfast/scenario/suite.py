@@ -15,11 +15,11 @@ from holdfast.base.settings import RunSettings
 from holdfast.base.waiting import Deadline
 from holdfast.faults.stop import StopMonitor
 from holdfast.kube import ApiError, Cluster
-from holdfast.observer import presence
 from holdfast.observer.observer import Observer
 from holdfast.platforms.base import Platform
 from holdfast.platforms.faults import FaultSession as FaultSession
 from holdfast.profiles import Profile
+lazy from holdfast.observer import presence
 
 
 class Component(Protocol):

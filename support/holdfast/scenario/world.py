@@ -12,7 +12,7 @@ from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any, Protocol, TypeVar, cast
 
 from behave.model import Table
-from hamcrest.core.matcher import Matcher
+lazy from hamcrest.core.matcher import Matcher
 
 from holdfast.base import waiting
 from holdfast.base.cleaning import CleanUps
@@ -20,14 +20,14 @@ from holdfast.base.errors import Broken, Unknown
 from holdfast.base.explanation import Explanation
 from holdfast.base.waiting import Deadline
 from holdfast.facts.attach import attach_text
-from holdfast.facts.timeline import TimelineEvent
 from holdfast.faults.base import Injection
-from holdfast.findings.finding import Finding
 from holdfast.kube import ApiError
 from holdfast.observer.clients.sql import SqlError
 from holdfast.observer.observer import ObserverError
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.suite import Component, Suite
+lazy from holdfast.facts.timeline import TimelineEvent
+lazy from holdfast.findings.finding import Finding
 
 if TYPE_CHECKING:  # a dataclass would resolve a lazy import for its field
     from holdfast.scenario.traffic import Traffic

@@ -8,7 +8,6 @@ from dataclasses import dataclass, field
 from itertools import chain
 from typing import ClassVar
 
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.checks.quota import usage
 from holdfast.kube import ApiError, Json
 from holdfast.kube.lookups import condition_of, find
@@ -18,6 +17,7 @@ from holdfast.profiles.workload import Autoscaler
 from holdfast.scenario.inspections.results import Inspection
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.world import World
+lazy from holdfast.base.matchers import ComplaintMatcher, without_complaints
 
 CPU, MEMORY = "cpu", "memory"
 RESOURCE_TITLES = {CPU: "CPU", MEMORY: "memory"}

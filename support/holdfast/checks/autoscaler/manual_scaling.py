@@ -6,15 +6,15 @@ from dataclasses import dataclass
 from enum import StrEnum
 
 from holdfast.base.errors import Unknown
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.checks.autoscaler.autoscaler import autoscaled_workload, autoscaler_namespace, requested_cores
 from holdfast.checks.autoscaler.samples import Sampler, ScalingSample
 from holdfast.facts.attach import attach_measurements
 from holdfast.faults.sizes import ReplicasSet
 from holdfast.profiles.workload import Autoscaler
-from holdfast.scenario.injection.injector import injector
 from holdfast.scenario.world import World
+lazy from holdfast.base.matchers import ComplaintMatcher, without_complaints
+lazy from holdfast.scenario.injection.injector import injector
 
 
 class WrongSize(StrEnum):

@@ -8,12 +8,12 @@ from dataclasses import dataclass
 from math import inf
 
 from holdfast.base.errors import Unknown
-from holdfast.base.expect import expect
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Deadline, throughout
-from holdfast.checks.calls.proxy import CallProxy, find_proxy
 from holdfast.scenario.inspections.results import HttpResponses, TimedResponses
 from holdfast.scenario.world import World
+lazy from holdfast.base.expect import expect
+lazy from holdfast.base.matchers import ComplaintMatcher, without_complaints
+lazy from holdfast.checks.calls.proxy import CallProxy, find_proxy
 
 TIMES = {"once": 1, "twice": 2, "three times": 3}
 _LOG_DELAY_S = 10.0  # until a call appears in the proxy's log; usually well below one second

@@ -4,16 +4,16 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
 
-from hamcrest import anything
+lazy from hamcrest import anything
 
 from holdfast.base.errors import Unknown
 from holdfast.base.waiting import Deadline
-from holdfast.checks.calls.proxy import find_proxy
 from holdfast.scenario import incident
 from holdfast.scenario.injection.hits import calls_to
-from holdfast.scenario.injection.injector import injector
 from holdfast.scenario.injection.victim import OneOffFaultAction, TimedFaultAction, Victim, run
 from holdfast.scenario.world import World
+lazy from holdfast.checks.calls.proxy import find_proxy
+lazy from holdfast.scenario.injection.injector import injector
 
 NEXT_CALL_TIMEOUT_S = 60.0  # to wait for the next call
 _LOG_DELAY_S = 15.0  # seconds until a call that was held is in the log, too

@@ -9,7 +9,6 @@ from dataclasses import dataclass, field
 from typing import ClassVar
 
 from holdfast.base.errors import Unknown
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.facts.redaction import REDACTOR
 from holdfast.kube import Json, NotFound
 from holdfast.kube.lookups import find
@@ -17,6 +16,7 @@ from holdfast.kube.workloads import objects_of
 from holdfast.profiles import Profile
 from holdfast.scenario.inspections.results import Inspection
 from holdfast.scenario.platform.installation import Installation
+lazy from holdfast.base.matchers import ComplaintMatcher, without_complaints
 
 # Placeholder words. "xxx" counts only as a whole word, because random text can contain it.
 _PLACEHOLDER = re.compile(

@@ -8,7 +8,6 @@ from dataclasses import dataclass, field
 from itertools import chain
 
 from holdfast.base.errors import Unknown
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.checks.configuration.configuration import (
     DataByObject,
     contains_secret,
@@ -22,6 +21,7 @@ from holdfast.kube.workloads import is_ready
 from holdfast.profiles import Profile
 from holdfast.profiles.workload import WorkloadSection
 from holdfast.scenario.platform.installation import Installation, Versions
+lazy from holdfast.base.matchers import ComplaintMatcher, without_complaints
 
 _ENVIRONMENT = ["cat", "/proc/1/environ"]  # the environment that PID 1 was started with
 _SECRET_NAME = re.compile(r"PASSWORD|SECRET|TOKEN|CREDENTIAL|(^|_)AUTH$|(^|_)KEY$")

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping
 
-from holdfast.base.expect import expect
 from holdfast.checks.configuration import configuration
 from holdfast.checks.inspections import inspect_system
-from holdfast.checks.web import logs, secrets_in_logs
 from holdfast.scenario.world import World
+lazy from holdfast.base.expect import expect
+lazy from holdfast.checks.web import logs, secrets_in_logs
 
 
 def assert_no_secret_exposed(world: World, place: str) -> None:

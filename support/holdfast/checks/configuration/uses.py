@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping
 
-from holdfast.base.expect import expect
-from holdfast.base.matchers import ComplaintMatcher
 from holdfast.checks.configuration import in_use
 from holdfast.checks.inspections import inspect_system
 from holdfast.checks.workloads import rollout
 from holdfast.scenario.world import World
+lazy from holdfast.base.expect import expect
+lazy from holdfast.base.matchers import ComplaintMatcher
 
 
 def assert_pods_use(world: World, phrase: str) -> None:

@@ -9,12 +9,12 @@ from dataclasses import dataclass
 from decimal import Decimal
 
 from holdfast.base.errors import Unknown
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.checks.quota.quota import Amounts, ResourceQuota, read_quota
 from holdfast.kube import Json
 from holdfast.kube.quantities import amounts
 from holdfast.kube.workloads import is_finished, names_of_owners
 from holdfast.scenario.platform.installation import Installation
+lazy from holdfast.base.matchers import ComplaintMatcher, without_complaints
 
 _PERCENT = 100
 # Kubernetes' default maxSurge.

@@ -12,9 +12,9 @@ from statistics import fmean
 
 from holdfast.base.errors import Refusal
 from holdfast.checks.quota.usage import parse_pod_metrics
-from holdfast.facts.metrics import RunUsage, WorkloadUsage
 from holdfast.kube import ApiError, Cluster, NotFound
 from holdfast.profiles import Profile
+lazy from holdfast.facts.metrics import RunUsage, WorkloadUsage
 
 _POLL_INTERVAL_S = 15.0  # the usual metrics resolution: faster polling repeats samples
 _JOIN_TIMEOUT_S = 5.0  # for a poll in progress when the run ends

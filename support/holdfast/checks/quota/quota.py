@@ -11,7 +11,6 @@ from itertools import chain
 from typing import ClassVar
 
 from holdfast.base.errors import Unknown
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import is_cluster_connection_error
 from holdfast.kube import ApiError, Json
 from holdfast.kube.admission import denial_message, not_admitted
@@ -25,6 +24,7 @@ from holdfast.scenario.inspections.refusals import QUOTA_EXCEEDED, Forbidden, Re
 from holdfast.scenario.inspections.results import Inspection
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.world import World
+lazy from holdfast.base.matchers import ComplaintMatcher, without_complaints
 
 _PODS = ("pods", "count/pods")  # quota resources that count pods
 _EXCESS_FACTOR = Decimal("1.1")  # times the LimitRange maximum: clearly above it

@@ -7,11 +7,11 @@ from dataclasses import dataclass
 from datetime import datetime
 from decimal import Decimal
 
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.kube import ApiError, Json
 from holdfast.kube.lookups import condition_of, find
 from holdfast.kube.quantities import amount
 from holdfast.scenario.platform.installation import Installation
+lazy from holdfast.base.matchers import ComplaintMatcher, without_complaints
 
 _SERVICE = "v1beta1.metrics.k8s.io"
 _SKEW_S = 5.0  # by which a node's clock may be ahead of holdfast's

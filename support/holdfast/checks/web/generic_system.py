@@ -5,9 +5,9 @@ from __future__ import annotations
 from typing import ClassVar
 
 from holdfast.checks.web import visitors
-from holdfast.checks.web.pages import open_page, page_problem
 from holdfast.checks.web.site import SiteInstallation
 from holdfast.scenario.traffic import Traffic
+lazy from holdfast.checks.web.pages import open_page, page_problem
 
 
 class GenericSystem(SiteInstallation):

@@ -6,8 +6,8 @@ from collections.abc import Mapping
 from functools import cached_property
 
 from holdfast.base.errors import Unknown
-from holdfast.checks.web.rate_limits import RateLimitedClient
 from holdfast.scenario.platform.installation import HttpClient, Installation, ingresses_by_node
+lazy from holdfast.checks.web.rate_limits import RateLimitedClient
 
 
 class SiteInstallation(Installation):

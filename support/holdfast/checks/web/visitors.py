@@ -11,23 +11,23 @@ from typing import Any
 from holdfast.base.english import the
 from holdfast.base.errors import Unknown
 from holdfast.base.explanation import Explanation
-from holdfast.checks.web import outside
-from holdfast.checks.web.ingress import explain_unknown_host, paths_of_other_backends
-from holdfast.checks.web.observer_blocked import require_observer_not_blocked
-from holdfast.checks.web.pages import BROWSER_HEADERS, expected_text, open_page, page_headers, page_problem
 from holdfast.checks.web.site import SiteInstallation
 from holdfast.journeys import repeated
-from holdfast.journeys.client import traffic as client_traffic
 from holdfast.journeys.customer import describe_website
 from holdfast.observer.agent.failure import NetworkFailure
-from holdfast.observer.agent_client import http_answer
 from holdfast.observer.plan import MAX_PROBE_RUN_S, HttpProbe, ProbePlan, Spec
 from holdfast.profiles.rates import parse_rate
-from holdfast.scenario.guards.safety import require_free_space_in_stores
 from holdfast.scenario.platform.installation import RESPONSE_TIMEOUT_S
 from holdfast.scenario.traffic import THROUGH, Traffic
 from holdfast.scenario.traffic.spec import TrafficSpec
 from holdfast.scenario.world import World
+lazy from holdfast.checks.web import outside
+lazy from holdfast.checks.web.ingress import explain_unknown_host, paths_of_other_backends
+lazy from holdfast.checks.web.observer_blocked import require_observer_not_blocked
+lazy from holdfast.checks.web.pages import BROWSER_HEADERS, expected_text, open_page, page_headers, page_problem
+lazy from holdfast.journeys.client import traffic as client_traffic
+lazy from holdfast.observer.agent_client import http_answer
+lazy from holdfast.scenario.guards.safety import require_free_space_in_stores
 
 PAGE_PROBE = "looks"
 PATIENT = "patiently using the website"

@@ -12,18 +12,18 @@ from itertools import pairwise
 from math import inf
 
 from holdfast.base.errors import Broken, Unknown, explanation_of
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
 from holdfast.checks.workloads import rollout
 from holdfast.facts.attach import attach_table
 from holdfast.scenario.incident import wait_until
-from holdfast.scenario.injection.injector import injector
 from holdfast.scenario.platform.workloads import all_pods
 from holdfast.scenario.traffic import Traffic
 from holdfast.scenario.world import World
 from holdfast.verdicts.attempts import Attempt
 from holdfast.verdicts.downtime import downtime
 from holdfast.verdicts.evidence import failure_rate_range
+lazy from holdfast.base.matchers import ComplaintMatcher, without_complaints
+lazy from holdfast.scenario.injection.injector import injector
 
 _PROXY_UPDATE_S = 2.0  # seconds until proxies have dropped a pod that is gone: kube-proxy takes up to 1, Traefik 2
 _ROLLOUT_TIMEOUT_S = 300.0  # seconds for a rollout and the grace periods of its pods: the longest that is promised

@@ -8,19 +8,19 @@ from dataclasses import dataclass, field
 from holdfast.base.english import the
 from holdfast.base.errors import Broken, Unknown
 from holdfast.base.hosts import with_port
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, fixed_interval
-from holdfast.checks.web.reach.proof import pods_with_traffic
 from holdfast.facts.attach import attach_table
 from holdfast.faults.base import Injection
-from holdfast.scenario.guards.pod_data.guard import data_at_risk
-from holdfast.scenario.injection.injector import injector, warm_up
-from holdfast.scenario.platform import grpc_health
-from holdfast.scenario.platform.grpc_health import SERVING
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import Pod, Workload
 from holdfast.scenario.world import World
 from holdfast.verdicts.verdict import ServiceStatistics, compute_service_statistics
+lazy from holdfast.base.matchers import ComplaintMatcher, without_complaints
+lazy from holdfast.checks.web.reach.proof import pods_with_traffic
+lazy from holdfast.scenario.guards.pod_data.guard import data_at_risk
+lazy from holdfast.scenario.injection.injector import injector, warm_up
+lazy from holdfast.scenario.platform import grpc_health
+lazy from holdfast.scenario.platform.grpc_health import SERVING
 
 FREEZE_S = 150.0  # seconds: far longer than a restart may take; the restart ends it
 _POLL_INTERVAL_S = 0.25  # between two reads of the EndpointSlices

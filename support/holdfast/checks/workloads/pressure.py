@@ -7,19 +7,19 @@ from dataclasses import dataclass, replace
 from holdfast.base.english import the
 from holdfast.base.errors import Skipped, Unknown
 from holdfast.checks.full_recovery import PodsLostAtOnce
-from holdfast.checks.web.reach.proof import pods_with_traffic
 from holdfast.checks.workloads.replacement import start_counting_requests
 from holdfast.facts.caveats import attach_caveat
 from holdfast.faults import means
 from holdfast.faults.node_agent.pressure import CPU, MEMORY, CpuStarved, MemoryExhausted, require_limit
-from holdfast.scenario.guards.pod_data.guard import data_at_risk
 from holdfast.scenario.incident import Incident, inject
 from holdfast.scenario.injection.disturbances import job_settings
 from holdfast.scenario.injection.hits import Hit
-from holdfast.scenario.injection.injector import injector
 from holdfast.scenario.platform.workloads import Pod, Workload
 from holdfast.scenario.traffic import Traffic
 from holdfast.scenario.world import World
+lazy from holdfast.checks.web.reach.proof import pods_with_traffic
+lazy from holdfast.scenario.guards.pod_data.guard import data_at_risk
+lazy from holdfast.scenario.injection.injector import injector
 
 MAX_FILLING_S = 60.0  # the time in which the memory must run out
 RESOURCE_BY_MEANS = {means.STARVE: CPU, means.EXHAUST: MEMORY}

@@ -9,8 +9,8 @@ from typing import ClassVar
 from holdfast.base.waiting import Deadline
 from holdfast.scenario.inspections.results import TimedResponses
 from holdfast.scenario.platform.installation import Installation
-from holdfast.scenario.platform.services import ServiceState, endpoints_without_listener
 from holdfast.scenario.platform.workloads import Workload, WorkloadState, seconds_since_deploy
+lazy from holdfast.scenario.platform.services import ServiceState, endpoints_without_listener
 
 
 @dataclass(frozen=True, slots=True)

@@ -8,21 +8,21 @@ from dataclasses import dataclass
 from holdfast.base.english import the
 from holdfast.base.errors import Unknown
 from holdfast.base.explanation import Complaint, Explanation
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
-from holdfast.checks.budgets import budgets_selecting
-from holdfast.checks.web.reach.proof import has_website_traffic, pods_with_traffic
 from holdfast.facts.attach import attach_table
 from holdfast.faults.pods import PodsEvicted
-from holdfast.findings import rules
-from holdfast.scenario.guards.pod_data.guard import data_at_risk
 from holdfast.scenario.incident import inject
-from holdfast.scenario.injection.injector import injector, warm_up
-from holdfast.scenario.judging.blame import record_causes
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import Pod, PodLoss, Workload, WorkloadState
 from holdfast.scenario.traffic.spec import MIN_REQUESTS_IN_RELEASE
 from holdfast.scenario.world import AboutTraffic, World
+lazy from holdfast.base.matchers import ComplaintMatcher, without_complaints
+lazy from holdfast.checks.budgets import budgets_selecting
+lazy from holdfast.checks.web.reach.proof import has_website_traffic, pods_with_traffic
+lazy from holdfast.findings import rules
+lazy from holdfast.scenario.guards.pod_data.guard import data_at_risk
+lazy from holdfast.scenario.injection.injector import injector, warm_up
+lazy from holdfast.scenario.judging.blame import record_causes
 
 _REPLACEMENT_TIMEOUT_S = 90.0  # seconds until one deleted pod is replaced, before the next one is taken
 _STORE_RECOVERY_TIMEOUT_S = 90.0  # until a store has all its replicas again

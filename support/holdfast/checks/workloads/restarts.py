@@ -7,12 +7,12 @@ from dataclasses import dataclass
 from datetime import datetime
 
 from holdfast.base.errors import Unknown
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.facts.caveats import attach_caveat
-from holdfast.faults import history
 from holdfast.kube import Json
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import WorkloadState
+lazy from holdfast.base.matchers import ComplaintMatcher, without_complaints
+lazy from holdfast.faults import history
 
 _OUT_OF_MEMORY = "OOMKilled"
 # Reason and exit code that the runtime reports for a container that was lost together with its node.

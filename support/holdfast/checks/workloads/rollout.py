@@ -10,7 +10,6 @@ from functools import partial
 from holdfast.base.english import the
 from holdfast.base.errors import Broken, Skipped, Unknown
 from holdfast.base.explanation import Detail, Explanation
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, fixed_interval
 from holdfast.checks.workloads.hung_pod import ready_endpoint_ips
 from holdfast.checks.workloads.replacement import start_counting_requests
@@ -21,15 +20,16 @@ from holdfast.faults.releases import RolloutFault, is_rolled_out
 from holdfast.kube import Json
 from holdfast.kube.rollouts import rollout_downtime_cause, why_cannot_roll_out
 from holdfast.kube.workloads import desired_pod_count, objects_of
-from holdfast.observer.clients.answers import cause_of
-from holdfast.scenario.guards.safety import require_safe_fault
 from holdfast.scenario.injection.hits import Hit, Whom, application
-from holdfast.scenario.injection.injector import find_injector, injector, not_injected_clause
 from holdfast.scenario.injection.victim import VictimAction, run
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import Pod
 from holdfast.scenario.world import World
 from holdfast.stores.common.store_kind import KINDS
+lazy from holdfast.base.matchers import ComplaintMatcher, without_complaints
+lazy from holdfast.observer.clients.answers import cause_of
+lazy from holdfast.scenario.guards.safety import require_safe_fault
+lazy from holdfast.scenario.injection.injector import find_injector, injector, not_injected_clause
 
 ROLLBACK_S = 400.0  # until the janitor rolls a release back, even if holdfast has died
 _ROLLOUT_TIMEOUT_S = 300.0  # seconds until the next workload of a website may be released

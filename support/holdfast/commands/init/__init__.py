@@ -13,13 +13,13 @@ from holdfast.base.paths import PROFILE_FILE
 from holdfast.clusters.choice import wanted_platform
 from holdfast.clusters.existing import EXISTING
 from holdfast.commands.init import behave_project, editors
-from holdfast.journeys.drafting.merging import merge_into_profile
-from holdfast.journeys.drafting.openapi import from_openapi
-from holdfast.journeys.drafting.recording import from_curl, from_har
-from holdfast.journeys.drafting.writer import DraftedProfile
 from holdfast.migrations.profiles import is_former_template
 from holdfast.observer import distributions
 from holdfast.profiles.stores import KINDS
+lazy from holdfast.journeys.drafting.merging import merge_into_profile
+lazy from holdfast.journeys.drafting.openapi import from_openapi
+lazy from holdfast.journeys.drafting.recording import from_curl, from_har
+lazy from holdfast.journeys.drafting.writer import DraftedProfile
 
 _TEMPLATE = Path(__file__).with_name("template")
 _JOURNEY_FEATURE = "features/journey.feature"

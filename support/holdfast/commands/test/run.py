@@ -18,22 +18,22 @@ from holdfast.base.progress import ProgressReporter
 from holdfast.base.settings import settings_from
 from holdfast.base.stops import STOP_REASON_PREFIX
 from holdfast.base.terminal import HEARTBEAT, activity
-from holdfast.clusters import choice
 from holdfast.commands.test import behave_process
 from holdfast.facts import folders
 from holdfast.facts.commands import read_commands
-from holdfast.report import behave_record, old_runs, placeholders, report, result_files, run_record
-from holdfast.report.caveats import read_caveats
-from holdfast.report.chat import announcements, messages
 from holdfast.report.dead_workers import report_run_failure
 from holdfast.report.environment import LEFTOVER_DATA_PROPERTY, read_environment
 from holdfast.report.run_record import RunRecord
-from holdfast.report.summary import post_to_webhook
-from holdfast.report.verdict import RunVerdict
-from holdfast.runner import conclusion, formatter_setup, platform_choice, rerun, workspace
 from holdfast.runner.order import DEFAULT_JOBS, SEED_VARIABLE
 from holdfast.runner.reading import allure_plan, selection
-from holdfast.runner.run_hooks import RunRequest
+lazy from holdfast.clusters import choice
+lazy from holdfast.report import behave_record, old_runs, placeholders, report, result_files, run_record
+lazy from holdfast.report.caveats import read_caveats
+lazy from holdfast.report.chat import announcements, messages
+lazy from holdfast.report.summary import post_to_webhook
+lazy from holdfast.report.verdict import RunVerdict
+lazy from holdfast.runner import conclusion, formatter_setup, platform_choice, rerun, workspace
+lazy from holdfast.runner.run_hooks import RunRequest
 
 _PARALLEL = "holdfast.runner.parallel:ParallelRunner"
 _RUNNER_MODULES = ("holdfast.runner.parallel", "holdfast.runner.lifecycle", "holdfast.runner.inapplicable_steps")

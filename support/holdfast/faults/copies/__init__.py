@@ -5,7 +5,7 @@ deleted afterwards.
 """
 
 from holdfast.faults.copies.fault import RestoredCopyFault
-from holdfast.faults.copies.objects import COPY
-from holdfast.faults.copies.refusals import RESTORES, check_restore_namespace
+lazy from holdfast.faults.copies.objects import COPY
+lazy from holdfast.faults.copies.refusals import RESTORES, check_restore_namespace
 
 __all__ = ["COPY", "RESTORES", "RestoredCopyFault", "check_restore_namespace"]

@@ -6,15 +6,9 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import ClassVar
 
-from hamcrest import equal_to
+lazy from hamcrest import equal_to
 
 from holdfast.base.waiting import Deadline
-from holdfast.faults import effects, janitor
-from holdfast.faults.copies import isolation, refusals
-from holdfast.faults.copies.objects import kind_and_name, resource_type_of, with_copy_label
-from holdfast.faults.intents import ByRemoval
-from holdfast.faults.janitor_agent.removing import CLAIMS, POLICIES, has_copy_label
-from holdfast.faults.proof import FaultFailed, wait_for_evidence
 from holdfast.faults.spec import BaseFault, FaultSpec
 from holdfast.kube import ApiError, Cluster, Json
 from holdfast.kube.admission import denial_message
@@ -22,6 +16,12 @@ from holdfast.kube.errors import Forbidden
 from holdfast.kube.lookups import find
 from holdfast.kube.rbac import Permission
 from holdfast.kube.selectors import selects
+lazy from holdfast.faults import effects, janitor
+lazy from holdfast.faults.copies import isolation, refusals
+lazy from holdfast.faults.copies.objects import kind_and_name, resource_type_of, with_copy_label
+lazy from holdfast.faults.intents import ByRemoval
+lazy from holdfast.faults.janitor_agent.removing import CLAIMS, POLICIES, has_copy_label
+lazy from holdfast.faults.proof import FaultFailed, wait_for_evidence
 
 _INVALID_STATUSES = (400, 422)
 _CREATED_FIRST = ("NetworkPolicy", "ServiceAccount", "Secret", "ConfigMap", "PersistentVolumeClaim", "Service")

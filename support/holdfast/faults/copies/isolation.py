@@ -5,10 +5,10 @@ from __future__ import annotations
 import ipaddress
 from collections.abc import Mapping, Sequence
 
-from holdfast.faults.copies.objects import COPY
 from holdfast.kube import Json
 from holdfast.kube.policies import observer_ingress_rule
 from holdfast.kube.selectors import selects
+lazy from holdfast.faults.copies.objects import COPY
 
 NAME = "holdfast-copy-fence"
 # DNS is allowed to any destination, because it may run on the node itself.

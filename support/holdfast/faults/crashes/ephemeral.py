@@ -8,12 +8,11 @@ import secrets
 from dataclasses import dataclass
 from pathlib import Path
 
-from hamcrest import equal_to
+lazy from hamcrest import equal_to
 
 from holdfast.base.errors import Skipped
 from holdfast.base.waiting import Deadline
 from holdfast.faults.processes import ContainerRef
-from holdfast.faults.proof import FaultFailed, wait_for_evidence
 from holdfast.kube.admission import skip_if_denied
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import ApiError
@@ -21,6 +20,7 @@ from holdfast.kube.execution import ExecResult
 from holdfast.kube.kinds import Json
 from holdfast.kube.rbac import Permission
 from holdfast.profiles.observer import ObserverSection
+lazy from holdfast.faults.proof import FaultFailed, wait_for_evidence
 
 _AGENT_SOURCE = Path(__file__).with_name("agent.py").read_text(encoding="utf-8")
 _NAME = "holdfast-crash"

@@ -11,17 +11,14 @@ from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field
 
-from hamcrest import equal_to
+lazy from hamcrest import equal_to
 
 from holdfast.base.errors import unsafe_target
 from holdfast.base.waiting import Deadline
 from holdfast.faults import effects, scripts
 from holdfast.faults.base import NothingToRevert
-from holdfast.faults.crashes import agent, ephemeral
-from holdfast.faults.intents import ByItself, Remedy
 from holdfast.faults.pods import DELETE_PODS, FORCED_GRACE_PERIOD_S, dry_run_deletion
 from holdfast.faults.processes import ContainerRef, ExecFault, container_state, execute, why_cannot_signal
-from holdfast.faults.proof import FaultFailed, wait_for_evidence
 from holdfast.faults.scripts import Processes
 from holdfast.faults.spec import EXEC_IN_PODS, BaseFault, FaultSpec
 from holdfast.kube.client import Cluster
@@ -29,6 +26,9 @@ from holdfast.kube.errors import ApiError
 from holdfast.kube.kinds import Json
 from holdfast.kube.lookups import find
 from holdfast.kube.rbac import Permission
+lazy from holdfast.faults.crashes import agent, ephemeral
+lazy from holdfast.faults.intents import ByItself, Remedy
+lazy from holdfast.faults.proof import FaultFailed, wait_for_evidence
 
 KILLED = 128 + signal.SIGKILL  # the exit code of a process that SIGKILL has ended
 _KUBELET_REPORT_S = 30.0  # how long the kubelet may take to report that a container has ended

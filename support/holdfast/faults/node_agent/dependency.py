@@ -6,7 +6,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from typing import ClassVar
 
-from hamcrest import equal_to
+lazy from hamcrest import equal_to
 
 from holdfast.base.explanation import Explanation
 from holdfast.base.waiting import Deadline
@@ -14,9 +14,9 @@ from holdfast.faults import effects
 from holdfast.faults.crashes.ephemeral import status_of
 from holdfast.faults.node_agent.effects import network_plan
 from holdfast.faults.node_agent.fault import AgentFault, node_agent_spec
-from holdfast.faults.proof import FaultFailed, wait_for_evidence
 from holdfast.kube import Cluster, Json
 from holdfast.kube.meshes import containers_without_sidecars
+lazy from holdfast.faults.proof import FaultFailed, wait_for_evidence
 
 _MAX_LISTED_PODS = 3
 _REMEDIES = (

@@ -11,14 +11,12 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field
 from typing import ClassVar
 
-from hamcrest import equal_to
+lazy from hamcrest import equal_to
 
 from holdfast.base.errors import Refusal, Skipped, unsafe_target
 from holdfast.base.waiting import Deadline
 from holdfast.faults.effects import Effects
-from holdfast.faults.intents import Remedy
 from holdfast.faults.node_agent.job import ArmedJob, agent_pod_settings
-from holdfast.faults.proof import FaultFailed, wait_for_evidence
 from holdfast.faults.spec import BaseFault, FaultSpec, OptIn
 from holdfast.kube import ApiError, Cluster, Json
 from holdfast.kube.rbac import Permission
@@ -26,6 +24,8 @@ from holdfast.kube.references import describe_all, resolve
 from holdfast.observer.install import NAMESPACE
 from holdfast.profiles import Profile
 from holdfast.profiles.observer import ObserverSection
+lazy from holdfast.faults.intents import Remedy
+lazy from holdfast.faults.proof import FaultFailed, wait_for_evidence
 
 NODE_AGENT_PERMISSIONS = (
     *(Permission(verb, "jobs", NAMESPACE) for verb in ("create", "delete")),

@@ -10,14 +10,11 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
-from hamcrest import equal_to
+lazy from hamcrest import equal_to
 
 from holdfast.base.errors import Skipped, explanation_of
 from holdfast.base.waiting import Deadline, adaptive_interval, eventually
-from holdfast.faults.intents import RUN, ByJob
 from holdfast.faults.node_agent import program
-from holdfast.faults.node_agent.program.agent import ARMED, IMPOSSIBLE, LINGER_S, PATIENCE_S
-from holdfast.faults.proof import FaultFailed
 from holdfast.kube import ApiError, Cluster, Json
 from holdfast.kube.admission import denial_message, is_webhook_unreachable, skip_if_denied
 from holdfast.kube.autoscalers import DO_NOT_EVICT_ANNOTATIONS
@@ -25,6 +22,9 @@ from holdfast.kube.workloads import is_ready
 from holdfast.observer.install import NAMESPACE, pod_rejection_reason
 from holdfast.observer.own_pods import PROBES, container_status, outside_mesh
 from holdfast.profiles.observer import ObserverSection
+lazy from holdfast.faults.intents import RUN, ByJob
+lazy from holdfast.faults.node_agent.program.agent import ARMED, IMPOSSIBLE, LINGER_S, PATIENCE_S
+lazy from holdfast.faults.proof import FaultFailed
 
 _CODE_DIRECTORY = "/opt/agent"
 _JOB_LABEL = "holdfast.dev/job"

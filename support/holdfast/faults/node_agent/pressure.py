@@ -5,16 +5,16 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from typing import ClassVar
 
-from hamcrest import matches_regexp
+lazy from hamcrest import matches_regexp
 
 from holdfast.base.errors import Skipped
 from holdfast.base.waiting import Deadline
 from holdfast.faults import effects
 from holdfast.faults.crashes.ephemeral import status_of
 from holdfast.faults.node_agent.fault import AgentFault, node_agent_spec
-from holdfast.faults.proof import wait_for_evidence
 from holdfast.kube import Cluster, Json
 from holdfast.kube.quantities import container_limit
+lazy from holdfast.faults.proof import wait_for_evidence
 
 CPU, MEMORY = "cpu", "memory"
 

@@ -8,12 +8,12 @@ from itertools import chain, islice
 from typing import Any
 
 from holdfast.language.spelling import spelling_variants
-from holdfast.language.wording.names import profile_phrases, reserved_words
 from holdfast.language.wording.reading import Reading
-from holdfast.language.wording.sentences import ONLY_SUGGESTED, StepGrammar
 from holdfast.language.wording.tokens import is_too_long, tokenize
 from holdfast.language.wording.words import rewordings
 from holdfast.profiles import Profile
+lazy from holdfast.language.wording.names import profile_phrases, reserved_words
+lazy from holdfast.language.wording.sentences import ONLY_SUGGESTED, StepGrammar
 
 _MAX_REWORDINGS = 300  # enough for eight synonyms in one step; twenty would give 20,000
 

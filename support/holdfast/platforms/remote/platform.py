@@ -17,13 +17,13 @@ from holdfast.faults.base import FaultRunner
 from holdfast.faults.stop import StopMonitor
 from holdfast.observer.bundle import require_client_libraries
 from holdfast.observer.observer import Observer, SingleObserver
-from holdfast.observer.on_host import HostAgent
 from holdfast.platforms.base import Platform
 from holdfast.platforms.faults import FaultSession
 from holdfast.platforms.instances import InstanceReader, Pod
 from holdfast.platforms.remote.reachability import require_reachable
 from holdfast.profiles import Profile
 from holdfast.profiles.values import REMOTE
+lazy from holdfast.observer.on_host import HostAgent
 
 _NO_FAULTS = "it injects a fault, which needs a profile with `cluster` or `compose`"
 _NO_INSTANCES = "it looks at the system's instances, which needs a profile with `cluster` or `compose`"

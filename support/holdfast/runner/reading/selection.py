@@ -18,8 +18,8 @@ from holdfast.base.feature_files import UnreadableFeature, features_of, read_cac
 from holdfast.base.feature_settings import use_language
 from holdfast.base.paths import workspace_dir
 from holdfast.runner import workspace
-from holdfast.runner.reading import allure_plan, behave_settings, mistakes, names, tag_syntax, unrequested_faults
 from holdfast.runner.tags import expand_tag_aliases, tag_names_in_expressions, tags_in, validate_tags
+lazy from holdfast.runner.reading import allure_plan, behave_settings, mistakes, names, tag_syntax, unrequested_faults
 
 
 def prepare_behave_arguments(arguments: Sequence[str]) -> list[str]:

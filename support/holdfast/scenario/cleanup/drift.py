@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.platforms.base import ConfigSnapshot as ConfigSnapshot
 from holdfast.scenario.platform.installation import Installation
+lazy from holdfast.base.matchers import ComplaintMatcher, without_complaints
 
 
 def snapshot_config(system: Installation) -> ConfigSnapshot:

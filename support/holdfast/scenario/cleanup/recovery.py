@@ -8,10 +8,10 @@ from dataclasses import dataclass, field
 
 from holdfast.base.english import the
 from holdfast.base.explanation import Complaint
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Deadline
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import Pod, all_pods
+lazy from holdfast.base.matchers import ComplaintMatcher, without_complaints
 
 # Phrases in the kubelet's events about a failed liveness probe.
 _RESTART_NOTICE = "will be restarted"

@@ -14,7 +14,6 @@ from holdfast.faults.base import Fault, blast_radius_of
 from holdfast.faults.means import effects_of
 from holdfast.findings.finding import Finding, Stops
 from holdfast.kube import ApiError
-from holdfast.observer import presence
 from holdfast.observer.observer import ObserverError, RespError
 from holdfast.platforms.faults import DropsPackets
 from holdfast.platforms.instances import InstanceReader
@@ -22,7 +21,6 @@ from holdfast.profiles import Profile
 from holdfast.profiles.stores import StoreSection
 from holdfast.scenario.guards.decisions import blocking_categories_for_store
 from holdfast.scenario.guards.outage_recovery import require_manager_recovery, require_recovery
-from holdfast.scenario.guards.pod_data.guard import data_locator, erased_from_application
 from holdfast.scenario.guards.replacements import require_admitted_replacements
 from holdfast.scenario.judging.blame import suggested_fixes
 from holdfast.scenario.platform.installation import Installation
@@ -30,6 +28,8 @@ from holdfast.scenario.platform.store_abilities import GuardsEviction
 from holdfast.scenario.platform.store_workload import StoreWorkload
 from holdfast.scenario.platform.workloads import Pod, Workload
 from holdfast.scenario.world import World
+lazy from holdfast.observer import presence
+lazy from holdfast.scenario.guards.pod_data.guard import data_locator, erased_from_application
 
 MEMBER_QUERY_TIMEOUT_S = 10.0  # seconds to query all members
 _POLL_INTERVAL_S = 0.5

@@ -12,7 +12,6 @@ from dataclasses import dataclass, field, replace
 from math import inf
 
 from holdfast.base.errors import Broken, Refusal, Skipped, Unknown
-from holdfast.base.expect import expect
 from holdfast.base.explanation import Advice, Complaint, Detail, Explanation
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
 from holdfast.clusters.base import NodeFaults
@@ -20,7 +19,6 @@ from holdfast.facts.attach import attach_text
 from holdfast.facts.caveats import attach_caveat
 from holdfast.faults.base import DeniedMidway, Fault, FaultRunner, Injection, LeavesTraces, Marker
 from holdfast.faults.calls import ProxyFault
-from holdfast.faults.intents import ByItself
 from holdfast.faults.means import spec_of
 from holdfast.faults.nodes import ClusterPowerOff, NodeFault
 from holdfast.faults.stop import Stopped
@@ -37,15 +35,17 @@ from holdfast.scenario.cleanup.recovery import (
     read_system_health,
 )
 from holdfast.scenario.cleanup.recovery_tracker import RecoveryTracker
-from holdfast.scenario.guards import preconditions, safety
 from holdfast.scenario.injection.hits import get_declared_hits
-from holdfast.scenario.judging.blame import suggested_fixes
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import Pod
 from holdfast.scenario.traffic import streams
 from holdfast.scenario.traffic.traffic_guard import guard_of
 from holdfast.scenario.traffic.watch import FULL_RECOVERY_S
 from holdfast.scenario.world import World
+lazy from holdfast.base.expect import expect
+lazy from holdfast.faults.intents import ByItself
+lazy from holdfast.scenario.guards import preconditions, safety
+lazy from holdfast.scenario.judging.blame import suggested_fixes
 
 # How long the system must stay healthy after a fault. A fault in calls touches no pod and changes no endpoint, so a few
 # polls for circuit breakers are enough.

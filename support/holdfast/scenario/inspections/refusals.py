@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 
-from holdfast.observer.clients.http import HttpResponse
+lazy from holdfast.observer.clients.http import HttpResponse
 
 
 @dataclass(frozen=True, slots=True)

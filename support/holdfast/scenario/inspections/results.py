@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import ClassVar
 
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.observer.clients.http import HttpResponse
+lazy from holdfast.base.matchers import ComplaintMatcher, without_complaints
+lazy from holdfast.observer.clients.http import HttpResponse
 
 
 class TimedResponses:

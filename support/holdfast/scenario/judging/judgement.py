@@ -20,14 +20,14 @@ from holdfast.facts.attach import attach_table
 from holdfast.facts.caveats import attach_caveat
 from holdfast.facts.earlier_step import EarlierStep
 from holdfast.facts.outages import PublishedOutage
-from holdfast.facts.timeline import DowntimeSpan, TimelineEvent
-from holdfast.scenario.judging.outages import count_failures_since
 from holdfast.scenario.traffic import Traffic
 from holdfast.scenario.traffic.results import ReportedOutages
 from holdfast.verdicts.attempts import Attempt
 from holdfast.verdicts.downtime import Moment, longest_gap
 from holdfast.verdicts.recovery_budget import NOT_DERIVED, RecoveryBudget
 from holdfast.verdicts.verdict import Measurement, MeasurementFlaw, Verdict
+lazy from holdfast.facts.timeline import DowntimeSpan, TimelineEvent
+lazy from holdfast.scenario.judging.outages import count_failures_since
 
 ReportRow = tuple[str, str]  # a row of the report's table: name and value
 

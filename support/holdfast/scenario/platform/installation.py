@@ -17,13 +17,6 @@ from holdfast.facts.redaction import REDACTOR
 from holdfast.kube import Cluster, Json
 from holdfast.kube.workloads import is_ready
 from holdfast.observer.agent.failure import NetworkFailure
-from holdfast.observer.clients.http import (
-    HttpRequest,
-    HttpResponse,
-    TlsChoice,
-    unverified_error,
-    with_request_ids,
-)
 from holdfast.observer.clients.sql import SqlClient
 from holdfast.observer.load import LoadPlan
 from holdfast.observer.observer import HttpAnswer, Observer, require_http_answer
@@ -34,14 +27,21 @@ from holdfast.profiles import model
 from holdfast.profiles.rates import parse_rate
 from holdfast.profiles.stores import CACHE, DATABASE
 from holdfast.profiles.subject import narrow_profile
-from holdfast.scenario.cleanup.left_data import ScenarioLeftovers
 from holdfast.scenario.inspections.refusals import KUBERNETES_REJECTIONS, RejectionReason
-from holdfast.scenario.platform.authority import WebsiteTrust
-from holdfast.scenario.platform.services import NamedServices, ServiceReader
 from holdfast.scenario.platform.store_workload import StoreWorkload, workload_class_for
 from holdfast.scenario.platform.workloads import Pod, Workload
 from holdfast.scenario.suite import Component, ScenarioScope
 from holdfast.scenario.traffic import Traffic
+lazy from holdfast.observer.clients.http import (
+    HttpRequest,
+    HttpResponse,
+    TlsChoice,
+    unverified_error,
+    with_request_ids,
+)
+lazy from holdfast.scenario.cleanup.left_data import ScenarioLeftovers
+lazy from holdfast.scenario.platform.authority import WebsiteTrust
+lazy from holdfast.scenario.platform.services import NamedServices, ServiceReader
 
 RESPONSE_TIMEOUT_S = 5.0  # the timeout for one response of a pod; no promise allows longer
 _INGRESS_TIMEOUT_S = 12.0  # a proxy may try several pods

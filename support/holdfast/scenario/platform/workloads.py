@@ -14,12 +14,10 @@ from holdfast.base.english import the
 from holdfast.base.errors import Unknown
 from holdfast.base.explanation import Complaint, Explanation
 from holdfast.base.hosts import with_port
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Deadline
 from holdfast.faults.base import Fault
 from holdfast.faults.processes import ContainerRef
 from holdfast.faults.scripts import Processes
-from holdfast.findings.finding import Finding, Stops
 from holdfast.kube import Cluster
 from holdfast.observer.observer import Observer
 from holdfast.platforms.base import Platform
@@ -28,12 +26,14 @@ from holdfast.platforms.faults import PodLoss as PodLoss
 from holdfast.platforms.instances import InstanceReader, InstanceSpec
 from holdfast.platforms.instances import Pod as Pod
 from holdfast.platforms.instances import WorkloadState as WorkloadState
-from holdfast.platforms.kubernetes.faults import only_namespace as only_namespace
-from holdfast.platforms.kubernetes.workloads import WorkloadReader as WorkloadReader
-from holdfast.platforms.kubernetes.workloads import read_pod as read_pod
 from holdfast.profiles import Profile
 from holdfast.profiles.workload import WorkloadSection
-from holdfast.scenario.platform import grpc_health
+lazy from holdfast.base.matchers import ComplaintMatcher, without_complaints
+lazy from holdfast.findings.finding import Finding, Stops
+lazy from holdfast.platforms.kubernetes.faults import only_namespace as only_namespace
+lazy from holdfast.platforms.kubernetes.workloads import WorkloadReader as WorkloadReader
+lazy from holdfast.platforms.kubernetes.workloads import read_pod as read_pod
+lazy from holdfast.scenario.platform import grpc_health
 
 
 class Workload:

@@ -27,7 +27,6 @@ from holdfast.platforms.instances import InstanceSpec, Storage
 from holdfast.profiles.stores import CACHE, DATABASE, KINDS, QUEUE
 from holdfast.scenario.guards.safety import MEMBER_QUERY_TIMEOUT_S, require_free_space, require_test_data_allowed
 from holdfast.scenario.incident import Incident
-from holdfast.scenario.injection.injector import recovery_tracker_of
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.store_abilities import (
     ReadPlace,
@@ -52,6 +51,7 @@ lazy from holdfast.discovery.changes import with_fixes
 lazy from holdfast.discovery.endpoints import ENDPOINT_NOT_MEASURED
 lazy from holdfast.discovery.profile_findings import discover_store, store_findings
 lazy from holdfast.discovery.workload import DiscoveredComponent
+lazy from holdfast.scenario.injection.injector import recovery_tracker_of
 
 
 class BaseStore(StoreWorkload, ABC):

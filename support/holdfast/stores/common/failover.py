@@ -14,36 +14,36 @@ from typing import Any, Literal, Protocol, Self, cast, runtime_checkable
 
 from holdfast.base.english import the
 from holdfast.base.errors import Broken, Unknown
-from holdfast.base.expect import expect
 from holdfast.base.explanation import Advice, Complaint, Explanation
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, eventually
 from holdfast.faults.base import Injection
-from holdfast.findings import rules
-from holdfast.findings.finding import Stops
 from holdfast.kube import ApiError
 from holdfast.observer.clients.sql import SqlError
 from holdfast.observer.run import ObserverError
 from holdfast.profiles.stores import CACHE, DATABASE, QUEUE, member_of
-from holdfast.scenario.guards import safety
-from holdfast.scenario.guards.cordons import reject_if_all_cordoned
-from holdfast.scenario.guards.safety import MEMBER_QUERY_TIMEOUT_S
 from holdfast.scenario.incident import Incident, WorkloadIncident, incident_of, judge_after_end
-from holdfast.scenario.injection.injector import injector, not_injected_clause, warm_up
-from holdfast.scenario.judging.blame import attribute_to, record_causes, suggested_fixes
-from holdfast.scenario.judging.judgement import ExplainedVerdict, ReportRow, keeps_the_promise
-from holdfast.scenario.platform.store_abilities import ExplainsDowntime
 from holdfast.scenario.platform.workloads import Pod
 from holdfast.scenario.traffic import DIRECT
 from holdfast.scenario.world import World
-from holdfast.stores.common.base_store import BaseStore, find_any_store
-from holdfast.stores.common.health_checks import reject_data_loss_risk, require_one_primary_under_traffic
-from holdfast.stores.common.store import Leadership, Store, store_of, takeover_budget
-from holdfast.stores.common.writers import EndpointWriters
 from holdfast.verdicts.attempts import Attempt
 from holdfast.verdicts.downtime import STABLE_RECOVERY_S, Moment
 from holdfast.verdicts.recovery_budget import NOT_DERIVED, RecoveryBudget
 from holdfast.verdicts.verdict import Measurement
+lazy from holdfast.base.expect import expect
+lazy from holdfast.base.matchers import ComplaintMatcher, without_complaints
+lazy from holdfast.findings import rules
+lazy from holdfast.findings.finding import Stops
+lazy from holdfast.scenario.guards import safety
+lazy from holdfast.scenario.guards.cordons import reject_if_all_cordoned
+lazy from holdfast.scenario.guards.safety import MEMBER_QUERY_TIMEOUT_S
+lazy from holdfast.scenario.injection.injector import injector, not_injected_clause, warm_up
+lazy from holdfast.scenario.judging.blame import attribute_to, record_causes, suggested_fixes
+lazy from holdfast.scenario.judging.judgement import ExplainedVerdict, ReportRow, keeps_the_promise
+lazy from holdfast.scenario.platform.store_abilities import ExplainsDowntime
+lazy from holdfast.stores.common.base_store import BaseStore, find_any_store
+lazy from holdfast.stores.common.health_checks import reject_data_loss_risk, require_one_primary_under_traffic
+lazy from holdfast.stores.common.store import Leadership, Store, store_of, takeover_budget
+lazy from holdfast.stores.common.writers import EndpointWriters
 
 # What happened: the primary ended, stopped responding, lost its node or handed over; or a replica stopped responding.
 FailoverEvent = Literal["restart", "takeover", "lost node", "switchover", "lost replica"]

@@ -11,7 +11,6 @@ from dataclasses import replace
 from enum import StrEnum
 
 from holdfast.base.errors import Skipped, Unknown
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.faults import means
 from holdfast.faults.base import AwaitsMoment, Fault
 from holdfast.faults.means import Means
@@ -22,7 +21,6 @@ from holdfast.profiles.stores import CACHE, DATABASE, StoreSection, member_of
 from holdfast.scenario.incident import Incident, inject
 from holdfast.scenario.injection import disturbances
 from holdfast.scenario.injection.hits import Hit, Whom
-from holdfast.scenario.injection.injector import affected_by_loss_of, injector
 from holdfast.scenario.injection.lost_nodes import node_loss_fault
 from holdfast.scenario.injection.victim import (
     HANGS,
@@ -37,17 +35,19 @@ from holdfast.scenario.injection.victim import (
     stored_action,
 )
 from holdfast.scenario.platform.installation import Installation
-from holdfast.scenario.platform.store_abilities import AwaitsWorstMoment
 from holdfast.scenario.platform.workloads import Pod, PodLoss, simultaneous_loss
 from holdfast.scenario.traffic import Writers
 from holdfast.scenario.traffic.watch import FULL_RECOVERY_S
 from holdfast.scenario.world import World
-from holdfast.stores.common.base_store import BaseStore, find_any_store
 from holdfast.stores.common.failover import Failover, SecondFailure, prepare_failover, prepare_store_incident
-from holdfast.stores.common.health_checks import require_one_primary
-from holdfast.stores.common.store import store_of, switchover_fault, synchronous_replicas
 from holdfast.verdicts import recovery_budget
 from holdfast.verdicts.downtime import Moment
+lazy from holdfast.base.matchers import ComplaintMatcher, without_complaints
+lazy from holdfast.scenario.injection.injector import affected_by_loss_of, injector
+lazy from holdfast.scenario.platform.store_abilities import AwaitsWorstMoment
+lazy from holdfast.stores.common.base_store import BaseStore, find_any_store
+lazy from holdfast.stores.common.health_checks import require_one_primary
+lazy from holdfast.stores.common.store import store_of, switchover_fault, synchronous_replicas
 
 NODE_BACK_S = 300.0  # the node is powered on again by then, even if holdfast has died
 _MISSING_AFTER_NETWORK_FAULT = "missing after the network was restored"

@@ -22,11 +22,11 @@ from holdfast.profiles.stores import NO_PODS
 from holdfast.scenario.guards import safety
 from holdfast.scenario.guards.failover_managers import SECOND_PRIMARY
 from holdfast.scenario.guards.safety import MEMBER_QUERY_TIMEOUT_S
-from holdfast.scenario.injection.injector import not_injected_clause
 from holdfast.scenario.judging.blame import suggested_fixes
 from holdfast.scenario.world import World
 from holdfast.stores.common.base_store import BaseStore
 from holdfast.stores.common.store import Leadership, Store
+lazy from holdfast.scenario.injection.injector import not_injected_clause
 
 # A fixed interval, because the usual backoff to 2 s could stay in step with labels that change every 2 s.
 _POLL_INTERVAL_S = 0.5

@@ -16,32 +16,32 @@ from functools import partial
 
 from holdfast.base.errors import Broken, Unknown, explanation_of
 from holdfast.base.explanation import Complaint, Explanation
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import eventually
 from holdfast.facts.attach import attach_text
 from holdfast.facts.caveats import attach_caveat
-from holdfast.facts.writes import attach_writes
-from holdfast.observer.agent.runs import ABANDONED_MESSAGE
 from holdfast.observer.clients.sql import SqlError
 from holdfast.profiles.stores import DATABASE
 from holdfast.scenario.incident import Incident, incident_of
-from holdfast.scenario.injection.injector import recovery_tracker_of
-from holdfast.scenario.inspections.comparison import Comparison
-from holdfast.scenario.judging import lost_writes
-from holdfast.scenario.judging.blame import attribute_to, record_causes
-from holdfast.scenario.platform.store_abilities import ExplainsLostWrites, ReadPlace
 from holdfast.scenario.traffic import INSTANCES, Traffic
 from holdfast.scenario.world import RETRIED_ERRORS, World
-from holdfast.stores.common.base_store import BaseStore, find_any_store, places_to_read, read_member
 from holdfast.stores.common.failover import Failover
-from holdfast.stores.common.store import Store
 from holdfast.verdicts.attempts import Attempt
 from holdfast.verdicts.checkers import EXACTLY_ONCE, run_checkers
 from holdfast.verdicts.history import Checker, History, ObservedAttempts, ReadBack, Reading
 from holdfast.verdicts.ledger import LedgerVerdict, StoredRow, client_of, format_write_id
-from holdfast.verdicts.overlap import OneWriter
 from holdfast.verdicts.unobserved import require_observed
 from holdfast.verdicts.verdict import MIN_SUCCESSES
+lazy from holdfast.base.matchers import ComplaintMatcher, without_complaints
+lazy from holdfast.facts.writes import attach_writes
+lazy from holdfast.observer.agent.runs import ABANDONED_MESSAGE
+lazy from holdfast.scenario.injection.injector import recovery_tracker_of
+lazy from holdfast.scenario.inspections.comparison import Comparison
+lazy from holdfast.scenario.judging import lost_writes
+lazy from holdfast.scenario.judging.blame import attribute_to, record_causes
+lazy from holdfast.scenario.platform.store_abilities import ExplainsLostWrites, ReadPlace
+lazy from holdfast.stores.common.base_store import BaseStore, find_any_store, places_to_read, read_member
+lazy from holdfast.stores.common.store import Store
+lazy from holdfast.verdicts.overlap import OneWriter
 
 _REJOIN_LIMIT_S = 120.0  # a former primary is promised to be back within this time
 _READ_ERRORS = (SqlError, Unknown)  # a read that fails with one of these is tried again

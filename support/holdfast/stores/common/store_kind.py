@@ -16,13 +16,13 @@ from holdfast.profiles import Profile, stores
 from holdfast.profiles.section import Section
 from holdfast.profiles.stores import StoreSection
 from holdfast.scenario.injection.victim import Victim
-from holdfast.scenario.platform.store_abilities import ReadsMembers, ReadsPlaces
 from holdfast.scenario.platform.workloads import Workload
-from holdfast.stores.common.base_store import BaseStore
-from holdfast.stores.common.external.store import OutsideStore
-from holdfast.stores.common.store import Store
 lazy from holdfast.discovery import namespace, workload
 lazy from holdfast.discovery.compose.services import DeclaredService
+lazy from holdfast.scenario.platform.store_abilities import ReadsMembers, ReadsPlaces
+lazy from holdfast.stores.common.base_store import BaseStore
+lazy from holdfast.stores.common.external.store import OutsideStore
+lazy from holdfast.stores.common.store import Store
 
 
 @dataclass(frozen=True, slots=True)

@@ -18,7 +18,7 @@ from holdfast.plugin.discovery import (
     program_of,
 )
 from holdfast.plugin.discovery import rules as general
-from holdfast.stores.kafka import rules
+lazy from holdfast.stores.kafka import rules
 
 _PORT = 9092
 PROGRAM = re.compile(r"^(cp-kafka|cp-server|kafka(-native)?)\s|\skafka$")  # the image's name, or the container's

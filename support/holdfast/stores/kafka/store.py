@@ -7,7 +7,6 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
 from holdfast.plugin.ownership import NO_PROOF, owns_container
-from holdfast.plugin.probe import read_note
 from holdfast.plugin.store import (
     DIRECT,
     MAX_PROBE_RUN_S,
@@ -55,11 +54,12 @@ from holdfast.plugin.store import (
     start_member_writer,
     without_complaints,
 )
-from holdfast.stores.kafka import rules
-from holdfast.stores.kafka.brokers import Brokers
 from holdfast.stores.kafka.section import KafkaSection
-from holdfast.stores.kafka.settings import BROKER_KEYS, OFFSETS, TAKEOVER_KEYS, TOPIC_KEYS, KafkaSettings, Topic
-from holdfast.stores.kafka.view import KafkaView
+lazy from holdfast.plugin.probe import read_note
+lazy from holdfast.stores.kafka import rules
+lazy from holdfast.stores.kafka.brokers import Brokers
+lazy from holdfast.stores.kafka.settings import BROKER_KEYS, OFFSETS, TAKEOVER_KEYS, TOPIC_KEYS, KafkaSettings, Topic
+lazy from holdfast.stores.kafka.view import KafkaView
 
 _WRITES_PER_S = 20.0
 _MAX_WRITES_PER_S = 100.0

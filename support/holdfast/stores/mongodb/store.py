@@ -52,12 +52,12 @@ from holdfast.plugin.store import (
     without_complaints,
 )
 from holdfast.stores.mongodb import rules
-from holdfast.stores.mongodb.client import MongoMembers
 from holdfast.stores.mongodb.durability import Durability
 from holdfast.stores.mongodb.member import Json, MongoMember, server_process_id
 from holdfast.stores.mongodb.section import MongoSection
-from holdfast.stores.mongodb.stepdown import require_step_down_possible, step_down
-from holdfast.stores.mongodb.view import MongoView
+lazy from holdfast.stores.mongodb.client import MongoMembers
+lazy from holdfast.stores.mongodb.stepdown import require_step_down_possible, step_down
+lazy from holdfast.stores.mongodb.view import MongoView
 
 _WRITES_PER_S = 20.0
 _MEMBER_WRITES_PER_S = 10.0

@@ -38,7 +38,6 @@ from holdfast.plugin.store import (
     access_denied,
     eventually,
 )
-from holdfast.stores.postgres import authentication, auto_failover, durability, host_lists, rules
 from holdfast.stores.postgres.accounts import PostgresBase
 from holdfast.stores.postgres.by_sql import BySql
 from holdfast.stores.postgres.manager import MANAGERS, Manager
@@ -54,6 +53,7 @@ from holdfast.stores.postgres.view import (
     follow_one_primary,
     synchronous_replica_names,
 )
+lazy from holdfast.stores.postgres import authentication, auto_failover, durability, host_lists, rules
 
 # The postmaster is listed first, so that it cannot start more children.
 SERVER = Processes("server", 'server() { tree "$(root postgres)"; }')

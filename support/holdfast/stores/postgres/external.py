@@ -31,11 +31,11 @@ from holdfast.plugin.store import (
     new_ledger,
     unsafe_target,
 )
-from holdfast.stores.postgres import authentication, durability, ledger, slots, writer
 from holdfast.stores.postgres.accounts import SLOW_RATE, PostgresBase
 from holdfast.stores.postgres.restore import drill
 from holdfast.stores.postgres.section import PostgresSection
 from holdfast.stores.postgres.table import TIMELINE
+lazy from holdfast.stores.postgres import authentication, durability, ledger, slots, writer
 
 # Behind a proxy all servers may have the same address, so a server's name includes its start time.
 _SERVER_NAME_SQL = """(coalesce(host(inet_server_addr()), 'the server') || ' (started '

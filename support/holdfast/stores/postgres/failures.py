@@ -25,8 +25,8 @@ from holdfast.plugin.faults import (
 from holdfast.plugin.store import Failover, Pod, Skipped, Unknown, World
 from holdfast.stores.postgres.cluster import postgres_of
 from holdfast.stores.postgres.divergence import DatabaseDiverged
-from holdfast.stores.postgres.failover import PostgresFailover
-from holdfast.stores.postgres.rejoin import Divergence
+lazy from holdfast.stores.postgres.failover import PostgresFailover
+lazy from holdfast.stores.postgres.rejoin import Divergence
 
 _NOUN = "database"
 _DIVERGING_ROWS = 10  # rows written only to a former primary; more than one, to rule out a coincidence

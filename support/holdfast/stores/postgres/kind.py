@@ -23,7 +23,13 @@ from holdfast.plugin.store import (
     WritesToMember,
     collect_all_problems,
 )
-from holdfast.stores.postgres import (
+from holdfast.stores.postgres.cluster import Postgres
+from holdfast.stores.postgres.compose import discover_services
+from holdfast.stores.postgres.external import ExternalPostgres
+from holdfast.stores.postgres.restore import drill
+from holdfast.stores.postgres.section import MANAGERS, PostgresSection
+from holdfast.stores.postgres.view import follow_one_primary
+lazy from holdfast.stores.postgres import (
     backup,
     discovery,
     endpoints,
@@ -34,13 +40,7 @@ from holdfast.stores.postgres import (
     tables,
     writer,
 )
-from holdfast.stores.postgres.cluster import Postgres
-from holdfast.stores.postgres.compose import discover_services
-from holdfast.stores.postgres.external import ExternalPostgres
-from holdfast.stores.postgres.failover import PostgresFailover
-from holdfast.stores.postgres.restore import drill
-from holdfast.stores.postgres.section import MANAGERS, PostgresSection
-from holdfast.stores.postgres.view import follow_one_primary
+lazy from holdfast.stores.postgres.failover import PostgresFailover
 
 
 class PostgresStore(Postgres, ReadsMembers, RemovesTestData, ReportsOtherRisks, WritesToMember):

@@ -10,7 +10,6 @@ from dataclasses import replace
 from typing import Any
 
 from holdfast.plugin.faults import ApiError
-from holdfast.plugin.probe import read_note
 from holdfast.plugin.store import (
     DIRECT,
     MAX_PROBE_RUN_S,
@@ -78,6 +77,7 @@ from holdfast.stores.rabbitmq.queues import (
 from holdfast.stores.rabbitmq.rules import ORDERED_START
 from holdfast.stores.rabbitmq.section import RabbitMqSection
 from holdfast.stores.rabbitmq.servers import WITHOUT_STATISTICS, RabbitMqRequestFailed, RabbitMqServers
+lazy from holdfast.plugin.probe import read_note
 
 _PROBE_MODULE = f"{__package__}.probe"
 _WRITES_PER_S = 20.0

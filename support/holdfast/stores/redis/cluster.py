@@ -9,7 +9,6 @@ from functools import cached_property, partial
 from typing import Any, cast
 
 from holdfast.plugin.faults import Fault, Processes, why_cannot_freeze
-from holdfast.plugin.probe import short_name
 from holdfast.plugin.store import (
     NOT_DERIVED,
     Complaint,
@@ -35,7 +34,6 @@ from holdfast.plugin.store import (
     budget,
     is_cluster_connection_error,
 )
-from holdfast.stores.redis import authentication, shards
 from holdfast.stores.redis import keys as test_keys
 from holdfast.stores.redis.faults import ClientsPaused
 from holdfast.stores.redis.resp_workload import QUERY_TIMEOUT_S, RespWorkload, parse_pairs
@@ -52,6 +50,8 @@ from holdfast.stores.redis.view import (
     find_master_disputes,
     is_address_of_pod,
 )
+lazy from holdfast.plugin.probe import short_name
+lazy from holdfast.stores.redis import authentication, shards
 
 _UNSUPPORTED_COMMAND = re.compile(r"(unknown|unsupported) command", re.IGNORECASE)
 SERVER_PROCESSES = Processes(

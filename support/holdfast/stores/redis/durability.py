@@ -27,7 +27,7 @@ from holdfast.plugin.store import (
 )
 from holdfast.stores.redis.cluster import redis_of
 from holdfast.stores.redis.view import CacheView
-from holdfast.stores.redis.writer import remove
+lazy from holdfast.stores.redis.writer import remove
 
 _RECOVERY_TIMEOUT_S = 90.0  # longer than promised, so that a late recovery can be measured
 _VALUE_TTL_S = 300.0  # long enough for the value to outlast four server losses of a minute each

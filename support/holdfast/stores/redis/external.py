@@ -31,11 +31,11 @@ from holdfast.plugin.store import (
     new_ledger,
     with_port,
 )
-from holdfast.stores.redis import authentication, keys, memory, rules, writer
 from holdfast.stores.redis.cluster import redis_of
 from holdfast.stores.redis.connections import limits_from_info
 from holdfast.stores.redis.resp_workload import RespWorkload, parse_info
 from holdfast.stores.redis.section import RedisSection
+lazy from holdfast.stores.redis import authentication, keys, memory, rules, writer
 
 _QUERY_TIMEOUT_S = 5.0  # for one query on a new connection, including DNS and TLS
 _DURABILITY_PROMISE = "RD-113"

@@ -33,7 +33,16 @@ from holdfast.plugin.store import (
     expect,
     is_cluster_connection_error,
 )
-from holdfast.stores.redis import (
+from holdfast.stores.redis.cluster import SERVER_PROCESSES, Redis
+from holdfast.stores.redis.compose import discover_services
+from holdfast.stores.redis.connections import limits_from_info
+from holdfast.stores.redis.external import ExternalRedis
+from holdfast.stores.redis.keys import unused_name
+from holdfast.stores.redis.resp_workload import parse_info
+from holdfast.stores.redis.section import CACHE, RedisSection, SentinelSection
+from holdfast.stores.redis.sentinels import Sentinels
+from holdfast.stores.redis.victims import VICTIMS
+lazy from holdfast.stores.redis import (
     authentication,
     discovery,
     durability,
@@ -47,15 +56,6 @@ from holdfast.stores.redis import (
     tolerated_loss,
     writer,
 )
-from holdfast.stores.redis.cluster import SERVER_PROCESSES, Redis
-from holdfast.stores.redis.compose import discover_services
-from holdfast.stores.redis.connections import limits_from_info
-from holdfast.stores.redis.external import ExternalRedis
-from holdfast.stores.redis.keys import unused_name
-from holdfast.stores.redis.resp_workload import parse_info
-from holdfast.stores.redis.section import CACHE, RedisSection, SentinelSection
-from holdfast.stores.redis.sentinels import Sentinels
-from holdfast.stores.redis.victims import VICTIMS
 
 
 class RedisStore(

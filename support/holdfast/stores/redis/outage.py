@@ -6,7 +6,7 @@ from holdfast.plugin.faults import PodLoss, prepare_failover
 from holdfast.plugin.store import Failover, Skipped, World, startup_budget, the
 from holdfast.stores.redis.cluster import redis_of
 from holdfast.stores.redis.section import CACHE
-from holdfast.stores.redis.writer import service_addresses
+lazy from holdfast.stores.redis.writer import service_addresses
 
 
 def kill_all_redis_pods(world: World) -> Failover:

@@ -18,8 +18,8 @@ from holdfast.plugin.store import (
     password_of,
     tls_of,
 )
-from holdfast.stores.redis import authentication
 from holdfast.stores.redis.section import RedisSection, SentinelSection
+lazy from holdfast.stores.redis import authentication
 
 QUERY_TIMEOUT_S = 3.0  # a healthy server responds in milliseconds, and a paused one must not delay the others
 _PLAINTEXT_TIMEOUT_S = 1.0

@@ -25,10 +25,10 @@ from holdfast.plugin.discovery import (
 from holdfast.plugin.discovery import rules as general
 from holdfast.plugin.traffic import Attempt
 from holdfast.stores.redis import startup_directives
-from holdfast.stores.redis.changes import FixBuilders, RedisReconfigurer
 from holdfast.stores.redis.configuration import RedisStartupConfig
 from holdfast.stores.redis.section import RedisSection
 from holdfast.stores.redis.view import CacheView
+lazy from holdfast.stores.redis.changes import FixBuilders, RedisReconfigurer
 
 Info = Mapping[str, str]  # a server's reply to INFO
 

@@ -17,10 +17,10 @@ from holdfast.faults import means
 from holdfast.faults.crashes.sigkill import KILLED
 from holdfast.kube import Json
 from holdfast.scenario.injection.hits import Hit, Whom
-from holdfast.scenario.injection.injector import injector, warm_up
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import Pod, PodLoss, Workload
 from holdfast.scenario.world import World
+lazy from holdfast.scenario.injection.injector import injector, warm_up
 
 _JOB_START_MARGIN_S = 3.0  # beyond the pause between two jobs, until the next one runs
 _REPLACED_S = 300.0  # until the last old pod of a release is gone

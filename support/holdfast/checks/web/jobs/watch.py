@@ -10,8 +10,6 @@ from math import inf
 from holdfast.base.errors import Refusal, Unknown
 from holdfast.base.explanation import Explanation
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
-from holdfast.checks.web.observer_blocked import require_observer_not_blocked
-from holdfast.checks.web.pages import open_page
 from holdfast.checks.web.site import SiteInstallation
 from holdfast.facts.caveats import attach_caveat
 from holdfast.journeys import repeated, script
@@ -22,9 +20,11 @@ from holdfast.observer.observer import ObserverError
 from holdfast.profiles.background import Background
 from holdfast.profiles.website import Journey
 from holdfast.scenario.platform.installation import Installation
-from holdfast.scenario.traffic import traffic_guard
 from holdfast.scenario.world import World
 from holdfast.verdicts.ledger import format_write_id
+lazy from holdfast.checks.web.observer_blocked import require_observer_not_blocked
+lazy from holdfast.checks.web.pages import open_page
+lazy from holdfast.scenario.traffic import traffic_guard
 
 MIN_JOBS = 3  # jobs before a fault and after it: each costs the workers real work, so there is no sample of hundreds
 _POLL_INTERVAL_S = 0.5

@@ -42,7 +42,6 @@ from holdfast.plugin.traffic import guard_of, start_traffic
 from holdfast.stores.postgres.accounts import PostgresBase
 from holdfast.stores.postgres.cluster import postgres_of
 from holdfast.stores.postgres.restore import rules, wal, writing
-from holdfast.stores.postgres.restore.judging import RestoreComparison, restore_failure
 from holdfast.stores.postgres.restore.loss import ArchivedRange, measure_restore_loss
 from holdfast.stores.postgres.restore.restore_method import (
     RESTORE_METHODS,
@@ -54,7 +53,8 @@ from holdfast.stores.postgres.restore.restore_method import (
 from holdfast.stores.postgres.restore.restore_monitor import RestoreMonitor
 from holdfast.stores.postgres.restore.section import Restore
 from holdfast.stores.postgres.restore.server import DrillServer
-from holdfast.stores.postgres.restore.table_queries import TableStatistics, compare_tables, read_statistics
+lazy from holdfast.stores.postgres.restore.judging import RestoreComparison, restore_failure
+lazy from holdfast.stores.postgres.restore.table_queries import TableStatistics, compare_tables, read_statistics
 
 _SAMPLE_INTERVAL_S = 1.0
 _ARCHIVE_POLL_S = 3.0

@@ -21,10 +21,10 @@ from holdfast.plugin.store import (
     World,
 )
 from holdfast.stores.postgres.restore import pods, rules
-from holdfast.stores.postgres.restore.judging import EMPTY, restore_failure
 from holdfast.stores.postgres.restore.pods import RestoreProgress
 from holdfast.stores.postgres.restore.restore_method import CopyPlan, RestoreMethod
 from holdfast.stores.postgres.restore.server import DrillServer
+lazy from holdfast.stores.postgres.restore.judging import EMPTY, restore_failure
 
 _MAX_BLOCKED_S = 90.0  # a copy that is blocked for longer is inconclusive; a volume or a node may appear in less
 _MIN_POLL_S = 1.0

@@ -12,10 +12,10 @@ from collections.abc import Collection, Iterator, Sequence
 
 from holdfast.plugin.restore import format_time_span
 from holdfast.plugin.store import Finding, Rule
-from holdfast.stores.postgres.restore.freshness import Shortfall
 from holdfast.stores.postgres.restore.loss import RestoreLoss
 from holdfast.stores.postgres.restore.restore_method import ArchiveState, LossWindow
 from holdfast.stores.postgres.restore.server import TableContents
+lazy from holdfast.stores.postgres.restore.freshness import Shortfall
 
 PROMISE = "PG-116"
 

@@ -10,10 +10,10 @@ from holdfast.plugin.discovery import Complaint, DeclaredWorkload, DiscoveredCom
 from holdfast.plugin.store import Name, OperatorResource
 from holdfast.stores.postgres import discovery, rules
 from holdfast.stores.postgres.manager import ManagerKind
-from holdfast.stores.postgres.managers.cnpg.manager import CloudNativePG
-from holdfast.stores.postgres.managers.cnpg.rules import check_cluster, fixes_for
 from holdfast.stores.postgres.restore.section import RbacRules
 from holdfast.stores.postgres.section import ManagerSection
+lazy from holdfast.stores.postgres.managers.cnpg.manager import CloudNativePG
+lazy from holdfast.stores.postgres.managers.cnpg.rules import check_cluster, fixes_for
 
 PUBLICATIONS = "postgresql.cnpg.io/v1/publications"  # of logical replication
 _CLUSTER_LABEL = "cnpg.io/cluster"  # the label of a cluster's pods

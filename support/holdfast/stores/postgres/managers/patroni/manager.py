@@ -13,8 +13,8 @@ from holdfast.plugin.faults import Fault, NotFound
 from holdfast.plugin.store import Access, ClientTimeouts, Finding, HttpResponse, Pod, Store, access_denied, with_port
 from holdfast.stores.postgres.managers.patroni.rules import detect_missing_failsafe
 from holdfast.stores.postgres.managers.patroni.section import PatroniSection
-from holdfast.stores.postgres.managers.patroni.switchover import PatroniSwitchover, PatroniSwitchoverRequest
 from holdfast.stores.postgres.settings import FailoverSettings, failover_settings
+lazy from holdfast.stores.postgres.managers.patroni.switchover import PatroniSwitchover, PatroniSwitchoverRequest
 
 _REQUEST_TIMEOUT_S = 3.0  # a healthy member responds in milliseconds
 _PRIMARY_ROLES = ("leader", "master", "primary", "standby_leader")

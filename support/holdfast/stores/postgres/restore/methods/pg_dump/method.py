@@ -15,9 +15,9 @@ from holdfast.plugin.store import ExitCode, Finding, Refusal, SqlAccount, SqlErr
 from holdfast.stores.postgres.accounts import PostgresBase
 from holdfast.stores.postgres.restore import rules, schedule
 from holdfast.stores.postgres.restore.methods.pg_dump import courier
-from holdfast.stores.postgres.restore.methods.pg_dump.objects import PORT, READER_PORT, USER, DumpManifests
 from holdfast.stores.postgres.restore.methods.pg_dump.section import DumpSection
 from holdfast.stores.postgres.restore.restore_method import ArchiveState, CopyPlan, LossWindow
+lazy from holdfast.stores.postgres.restore.methods.pg_dump.objects import PORT, READER_PORT, USER, DumpManifests
 
 _RULES = {
     courier.MISSING: rules.NO_BACKUP,

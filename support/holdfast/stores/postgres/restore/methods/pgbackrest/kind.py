@@ -17,14 +17,14 @@ from holdfast.plugin.restore import namespace_peer
 from holdfast.plugin.store import Explanation, Finding, Rule, Unknown
 from holdfast.stores.postgres.cluster import Postgres
 from holdfast.stores.postgres.restore import rules, wal
-from holdfast.stores.postgres.restore.methods.pgbackrest.archive import (
+from holdfast.stores.postgres.restore.methods.pgbackrest.section import PgBackRestSection
+from holdfast.stores.postgres.restore.restore_method import ArchiveState, CopyPlan, LossWindow, RestoreMethodKind
+lazy from holdfast.stores.postgres.restore.methods.pgbackrest.archive import (
     Repository,
     RepositoryContents,
     RepositoryUnreadable,
 )
-from holdfast.stores.postgres.restore.methods.pgbackrest.objects import PORT, PgBackRestManifests
-from holdfast.stores.postgres.restore.methods.pgbackrest.section import PgBackRestSection
-from holdfast.stores.postgres.restore.restore_method import ArchiveState, CopyPlan, LossWindow, RestoreMethodKind
+lazy from holdfast.stores.postgres.restore.methods.pgbackrest.objects import PORT, PgBackRestManifests
 
 NO_BACKUP = Rule(
     "postgres-no-pgbackrest-backup",
