@@ -14,11 +14,11 @@ from holdfast.discovery.hints import is_role_label
 from holdfast.kube import ApiError, Cluster, Forbidden, Json, NotFound, Unreachable
 from holdfast.kube.kinds import kind_of
 from holdfast.kube.lookups import try_list
-from holdfast.kube.routes import Route, routes_in
 from holdfast.kube.snapshot import LabelIndex, SelectorIndex
 from holdfast.profiles.stores import KINDS
 from holdfast.profiles.website import Web
 from holdfast.scenario.platform.installation import is_ingress_pod
+lazy from holdfast.kube.routes import Route, routes_in
 
 _WORKLOADS = ("deployments", "statefulsets", "daemonsets")
 _KINDS = (

@@ -6,13 +6,13 @@ import re
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 
-from holdfast.discovery.haproxy import HaproxyBackend, bound_ports, with_plain_addresses
 from holdfast.discovery.hints import first_matching_name, hint, pattern
 from holdfast.discovery.upstreams import hosts_in, is_elsewhere, is_for_reads, leads_to, service_at
 from holdfast.discovery.workload import DeclaredWorkload, most_related, program_of
 from holdfast.findings import rules
 from holdfast.findings.finding import Finding, PromiseIds
 from holdfast.kube import Json
+lazy from holdfast.discovery.haproxy import HaproxyBackend, bound_ports, with_plain_addresses
 
 
 @dataclass(frozen=True, slots=True)

@@ -18,9 +18,9 @@ from holdfast.base.terminal import write
 from holdfast.facts import folders
 from holdfast.facts.commands import read_commands
 from holdfast.report import result_files, run_record
-from holdfast.report.attempts import read_failed_results
 from holdfast.report.dead_workers import report_run_failure
 from holdfast.report.run_record import RunRecord
+lazy from holdfast.report.attempts import read_failed_results
 
 # Keys for behave's -D.
 ONLY_FAILED_KEY = "only_failed"  # the run continues the one in HOLDFAST_RUN_DIR

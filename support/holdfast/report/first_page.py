@@ -10,7 +10,6 @@ from collections.abc import Callable, Iterator, Sequence
 from datetime import UTC, datetime
 
 from holdfast.base.terminal import format_elapsed
-from holdfast.facts.metrics import LatencyStats, RunUsage
 from holdfast.facts.outages import format_outage_duration
 from holdfast.report.changes import RunComparison
 from holdfast.report.issues import shortened, shown_issues
@@ -21,7 +20,6 @@ from holdfast.report.model import (
     RunReport,
 )
 from holdfast.report.outages import format_utc_date
-from holdfast.report.page import fault_impact, measurements
 from holdfast.report.page.issue_cards import render_cards, render_overview
 from holdfast.report.page.markup import (
     bullets,
@@ -43,6 +41,8 @@ from holdfast.report.page.scenarios import render_other_passes, render_survived_
 from holdfast.report.page.scripts import render_scripts
 from holdfast.report.page.style import STYLE
 from holdfast.report.watch_figures import FIGURE_NAMES, watch_rows
+lazy from holdfast.facts.metrics import LatencyStats, RunUsage
+lazy from holdfast.report.page import fault_impact, measurements
 
 # Allure changes the URL without a `hashchange` event, so only this page's links and going back show or hide the page.
 # The page has a fragment of its own, because Allure replaces an empty one.

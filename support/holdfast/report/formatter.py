@@ -25,7 +25,6 @@ from holdfast.base.os_errors import is_disk_full
 from holdfast.base.terminal import escape_for_terminal
 from holdfast.facts.folders import results_dir
 from holdfast.facts.redaction import redact
-from holdfast.report import behave_record, scenario_runs
 from holdfast.report.console import RedactingStream, redact_statement
 from holdfast.report.labels import RUN_ERROR_NAME
 from holdfast.report.listener import HoldfastListener, RedactingLogger, report_globally
@@ -38,6 +37,7 @@ from holdfast.report.outcome import (
     simplify_behave_error,
     trace_of,
 )
+lazy from holdfast.report import behave_record, scenario_runs
 
 _active: HoldfastFormatter | None = None
 _prints_details = True  # whether to print causes and outages, which behave's own formatters do not show

@@ -18,9 +18,9 @@ from holdfast.base.explanation import (
     Explanation,
     Suggestion,
 )
-from holdfast.findings.rules import SLOW_FAILOVER
 from holdfast.report.advice import refer_back
 from holdfast.report.verdict import RunVerdict, ScenarioResult
+lazy from holdfast.findings.rules import SLOW_FAILOVER
 
 _LINE_LENGTH = 400  # the result has the whole message
 _MAX_OBSERVATIONS = 3

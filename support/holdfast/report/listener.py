@@ -27,16 +27,6 @@ from holdfast.base.shortening import FULL_MESSAGE_ATTACHMENT
 from holdfast.facts.caveats import attach_caveat
 from holdfast.facts.folders import results_dir
 from holdfast.facts.redaction import redact, redact_bytes
-from holdfast.facts.restores import restores_of
-from holdfast.report.allure_view import CATEGORY_LABEL
-from holdfast.report.attempts import (
-    CONFIG_DIGEST_LABEL,
-    SETTINGS_LABEL,
-    config_digest_of,
-    explain_flaky_pass,
-    read_failed_results,
-    unstable_message,
-)
 from holdfast.report.feature_text import redact_result
 from holdfast.report.labels import (
     REQUIREMENT_LABEL,
@@ -55,7 +45,6 @@ from holdfast.report.labels import (
     title_path_of,
     with_grouping_labels,
 )
-from holdfast.report.outages import fault_outages_of, outage_console_line
 from holdfast.report.outcome import (
     BROKEN,
     FAILED,
@@ -69,7 +58,18 @@ from holdfast.report.outcome import (
     with_diagnosis,
 )
 from holdfast.report.stored_explanation import explanation_in, explanation_in_details, status_details
-from holdfast.report.verdict import PROMISE_PARAMETER, RED, RERUN_COMMAND_LABEL
+lazy from holdfast.facts.restores import restores_of
+lazy from holdfast.report.allure_view import CATEGORY_LABEL
+lazy from holdfast.report.attempts import (
+    CONFIG_DIGEST_LABEL,
+    SETTINGS_LABEL,
+    config_digest_of,
+    explain_flaky_pass,
+    read_failed_results,
+    unstable_message,
+)
+lazy from holdfast.report.outages import fault_outages_of, outage_console_line
+lazy from holdfast.report.verdict import PROMISE_PARAMETER, RED, RERUN_COMMAND_LABEL
 
 # Images and archives are not redacted: they hold no plain text, and an accidental match would corrupt them.
 _BINARY_SUFFIXES = frozenset({".png", ".jpg", ".jpeg", ".gif", ".webp", ".webm", ".mp4", ".gz", ".zip", ".pdf"})

@@ -7,8 +7,8 @@ from pathlib import Path
 
 from holdfast.base.errors import Refusal
 from holdfast.facts import folders
-from holdfast.facts.metrics import USAGE_FILE
 from holdfast.report import result_files, run_record
+lazy from holdfast.facts.metrics import USAGE_FILE
 
 KEPT_RUNS = 50
 

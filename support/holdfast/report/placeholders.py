@@ -5,10 +5,10 @@ from __future__ import annotations
 from pathlib import Path
 
 from holdfast.base.files import write_atomically
-from holdfast.report import first_page
 from holdfast.report.exports.document import document_without_results
 from holdfast.report.exports.files import write_exports
 from holdfast.report.summary import escape_markdown
+lazy from holdfast.report import first_page
 
 
 def write(folder: Path, reason: str, *, finished: bool, html: bool) -> None:

@@ -27,11 +27,11 @@ from holdfast.base.locks import exclusive_lock
 from holdfast.base.paths import cache_dir, shipped_dir
 from holdfast.base.progress import ProgressReporter
 from holdfast.facts.folders import has_results, reports_dir, run_dir_from_environment
-from holdfast.programs import toolchain
 from holdfast.programs.cache import mark_if_new
-from holdfast.report import allure_view, excerpt, run_record
 from holdfast.report.environment import write_environment as write_environment
 from holdfast.report.verdict import parse_result, read_all_attempts, read_raw_results
+lazy from holdfast.programs import toolchain
+lazy from holdfast.report import allure_view, excerpt, run_record
 
 # Installing 159 small packages took 10 s, and rendering 4,500 scenarios 14 s. A process that needs this long hangs.
 _INSTALL_TIMEOUT_S = 300.0

@@ -8,8 +8,8 @@ import shutil
 from pathlib import Path
 
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.report import allure_view
 from holdfast.report.environment import read_environment, write_environment
+lazy from holdfast.report import allure_view
 
 _ALLURE_FILES = ("*-attachment*", "*-container.json", "*-globals.json", "*-result.json")
 _RUN_NOTES = (

@@ -20,7 +20,6 @@ from holdfast.base.interrupts import defer_signals, is_stopping, raise_keyboard_
 from holdfast.base.limits import Limits
 from holdfast.base.settings import RunSettings, settings_from
 from holdfast.base.waiting import excluded_from_timeouts
-from holdfast.checks.diagnosis import describe_faults_of_other_runs, known_causes, logged_errors
 from holdfast.checks.maintenance import require_drained_node_exists
 from holdfast.facts.attach import attach_all, attach_text
 from holdfast.facts.caveats import attach_caveat
@@ -32,7 +31,6 @@ from holdfast.observer.observer import Observer
 from holdfast.platforms.base import Platform
 from holdfast.profiles import Profile
 from holdfast.profiles.subject import narrow_profile
-from holdfast.report.chat import announcements
 from holdfast.report.environment import FULL_RUN_COMMAND_PROPERTY, LEFTOVER_DATA_PROPERTY
 from holdfast.report.formatter import add_checked_promises, add_diagnosed_causes, add_known_defects, flaky_pass_message
 from holdfast.report.report import write_environment
@@ -41,7 +39,6 @@ from holdfast.runner.agreed_limits import known_defects
 from holdfast.runner.cluster_setup import create_stop_watch
 from holdfast.runner.empty_run_guard import NothingRunGuard
 from holdfast.runner.feature_targets import FeatureTarget, expand_for_targets, target_of_feature
-from holdfast.runner.host_cpu import CpuTicks
 from holdfast.runner.installations import installation_for, mask_variables
 from holdfast.runner.needs import effective_needs, why_subject_is_protected
 from holdfast.runner.platform_choice import choose_and_export
@@ -53,10 +50,13 @@ from holdfast.scenario.cleanup.drift import snapshot_config
 from holdfast.scenario.durations import await_stated_durations
 from holdfast.scenario.incident import Incident
 from holdfast.scenario.injection.injector import find_injector, is_fault_ongoing, unexplained_restarts
-from holdfast.scenario.judging.outages import publish
 from holdfast.scenario.suite import FaultSession, Lazy, Suite
 from holdfast.scenario.traffic.traffic_guard import TrafficFails, guard_of
 from holdfast.scenario.world import World
+lazy from holdfast.checks.diagnosis import describe_faults_of_other_runs, known_causes, logged_errors
+lazy from holdfast.report.chat import announcements
+lazy from holdfast.runner.host_cpu import CpuTicks
+lazy from holdfast.scenario.judging.outages import publish
 
 _SCENARIO_NUMBERS = itertools.count(1)  # of the scenarios of this process
 

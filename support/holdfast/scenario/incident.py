@@ -14,21 +14,10 @@ from typing import Self, cast
 from holdfast.base.english import the
 from holdfast.base.errors import Unknown
 from holdfast.base.explanation import Complaint
-from holdfast.base.matchers import without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
 from holdfast.faults.base import Fault, Injection
-from holdfast.findings.finding import Finding
-from holdfast.findings.rules import SINGLE_REPLICA
 from holdfast.kube import ApiError
 from holdfast.observer.clients.sql import SqlError
-from holdfast.scenario.injection.injector import injector, recovery_tracker_of, warm_up
-from holdfast.scenario.judging.blame import record_causes
-from holdfast.scenario.judging.judgement import (
-    DowntimeJudgement,
-    ExplainedVerdict,
-    MeasuredEndpoint,
-    ReportRow,
-)
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import Pod
 from holdfast.scenario.traffic import Traffic
@@ -39,6 +28,17 @@ from holdfast.verdicts.downtime import Moment
 from holdfast.verdicts.ledger import LedgerVerdict
 from holdfast.verdicts.recovery_budget import NOT_DERIVED, RecoveryBudget
 from holdfast.verdicts.verdict import Measurement, Verdict, measure
+lazy from holdfast.base.matchers import without_complaints
+lazy from holdfast.findings.finding import Finding
+lazy from holdfast.findings.rules import SINGLE_REPLICA
+lazy from holdfast.scenario.injection.injector import injector, recovery_tracker_of, warm_up
+lazy from holdfast.scenario.judging.blame import record_causes
+lazy from holdfast.scenario.judging.judgement import (
+    DowntimeJudgement,
+    ExplainedVerdict,
+    MeasuredEndpoint,
+    ReportRow,
+)
 
 _GRACE_S = 2.0  # clients take a moment to reconnect after a fault has ended, so the traffic runs this much longer
 _HEALTH_CHECK_TIMEOUT_S = 5.0

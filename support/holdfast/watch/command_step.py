@@ -15,25 +15,25 @@ from holdfast.base import interrupts
 from holdfast.base.errors import ExitCode, ExplainedError, Refusal, Skipped, Unknown
 from holdfast.base.explanation import Explanation
 from holdfast.base.paths import workspace_dir
-from holdfast.facts.command_secrets import secrets_in_arguments
 from holdfast.facts.commands import record_file
 from holdfast.facts.folders import results_dir
 from holdfast.facts.redaction import mask_secrets
-from holdfast.faults.intents import ByItself
 from holdfast.faults.means import Means
 from holdfast.observer.run import ObserverError
 from holdfast.profiles import Profile
 from holdfast.profiles.stores import StoreSection
 from holdfast.profiles.watch import NO_SERVICE_REASON, parse_duration
 from holdfast.scenario.injection.hits import Hit, Hits, Whom
-from holdfast.scenario.injection.injector import injector, warm_up
 from holdfast.scenario.traffic import Writers
 from holdfast.scenario.world import World
-from holdfast.watch.change import POLL_INTERVAL_S, ChangeResult, TeamChange, measure_change
-from holdfast.watch.command import CommandSpec, TeamCommand
-from holdfast.watch.judging import find_long_pause
-from holdfast.watch.masking import CommandMasker
-from holdfast.watch.output import Show
+lazy from holdfast.facts.command_secrets import secrets_in_arguments
+lazy from holdfast.faults.intents import ByItself
+lazy from holdfast.scenario.injection.injector import injector, warm_up
+lazy from holdfast.watch.change import POLL_INTERVAL_S, ChangeResult, TeamChange, measure_change
+lazy from holdfast.watch.command import CommandSpec, TeamCommand
+lazy from holdfast.watch.judging import find_long_pause
+lazy from holdfast.watch.masking import CommandMasker
+lazy from holdfast.watch.output import Show
 
 _OWN_COMMAND = Means("the profile's command (not reverted)")
 

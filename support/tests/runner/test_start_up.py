@@ -4,6 +4,8 @@ import os
 import re
 import subprocess
 import sys
+import threading
+from http.server import HTTPServer, SimpleHTTPRequestHandler
 
 import pytest
 
@@ -23,6 +25,7 @@ web:
   site: {url: "https://www.example.org", workloads: [server]}
 """
 CLIENTS = {"cryptography", "kubernetes", "psycopg", "redis"}
+FOR_JOURNEYS = {"h11", "httpx", "jsonpath"}
 
 
 @pytest.fixture
@@ -40,12 +43,50 @@ def holdfast(*arguments: str) -> subprocess.CompletedProcess[str]:
     return subprocess.run(command, env=variables, capture_output=True, text=True, check=True)
 
 
+def packages_imported_by(*arguments: str) -> set[str]:
+    return set(re.findall(r"^import time:.*\| +(\w+)", holdfast(*arguments).stderr, re.MULTILINE))
+
+
 @pytest.mark.process
 @pytest.mark.parametrize("arguments", ["init --editors", "steps", "test --dry-run"])
 def test_a_command_without_a_cluster_imports_no_client_library(workspace, arguments):
-    imported = set(re.findall(r"^import time:.*\| +(\w+)", holdfast(*arguments.split()).stderr, re.MULTILINE))
+    imported = packages_imported_by(*arguments.split())
     assert "behave" in imported
-    assert imported & CLIENTS == set()
+    assert imported & (CLIENTS | FOR_JOURNEYS) == set()
+
+
+@pytest.mark.process
+def test_a_run_of_a_teams_own_steps_imports_nothing_for_the_shipped_ones(workspace):
+    (workspace / "features/example.feature").write_text("Feature: Sums\n  Scenario: Sum\n    Then it adds up\n")
+    (workspace / "steps/example_steps.py").write_text("import behave\nbehave.then('it adds up')(lambda context: None)")
+    with HTTPServer(("127.0.0.1", 0), SimpleHTTPRequestHandler) as server:
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        site = f"http://127.0.0.1:{server.server_port}"
+        (workspace / "holdfast.yaml").write_text(f"promises: []\nweb:\n  site: {{url: '{site}'}}\n")
+        try:
+            imported = packages_imported_by("test", "--no-report")
+        finally:
+            server.shutdown()
+    assert "behave" in imported
+    assert imported & (CLIENTS | FOR_JOURNEYS | {"hamcrest", "websocket"}) == set()
+
+
+@pytest.mark.process
+def test_no_lazy_import_is_left_once_they_are_resolved():
+    program = """
+import sys, types
+import holdfast.runner.hooks
+from holdfast.base.loading import resolve_lazy_imports
+
+def count():
+    modules = [module for name, module in sys.modules.items() if name.startswith("holdfast.")]
+    return sum(isinstance(value, types.LazyImportType) for module in modules for value in vars(module).values())
+
+assert count() > 0
+resolve_lazy_imports()
+assert count() == 0
+"""
+    subprocess.run([sys.executable, "-c", program], check=True)
 
 
 @pytest.mark.process

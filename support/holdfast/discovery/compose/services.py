@@ -16,7 +16,7 @@ from typing import Any
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.discovery.hints import pattern
 from holdfast.platforms.compose.docker import Docker, DockerError
-from holdfast.platforms.compose.project import PROJECT_LABEL, SERVICE_LABEL
+lazy from holdfast.platforms.compose.project import PROJECT_LABEL, SERVICE_LABEL
 
 _FILES_LABEL = "com.docker.compose.project.config_files"
 _DEFAULT_FILE = re.compile(r"(docker-)?compose\.ya?ml")

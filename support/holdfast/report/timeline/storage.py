@@ -18,7 +18,7 @@ from holdfast.facts.timeline import (
     RequestLane,
     TimelineEvent,
 )
-from holdfast.report.timeline.svg import draw_timeline
+lazy from holdfast.report.timeline.svg import draw_timeline
 
 PICTURE_ATTACHMENT = "Timeline"
 _DATA_ATTACHMENT = "Timeline data"

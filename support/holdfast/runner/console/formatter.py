@@ -33,10 +33,10 @@ from holdfast.report.stored_explanation import explanation_in_details, redact_ex
 from holdfast.runner import workspace
 from holdfast.runner.console.availability import POLL_INTERVAL_S, AvailabilityMonitor
 from holdfast.runner.console.events import Event, EventFile, EventKind
-from holdfast.runner.console.screen import Screen
 from holdfast.runner.feature_targets import target_of_feature
 from holdfast.runner.order import is_scenario_selected
 from holdfast.runner.tags import promise_ids
+lazy from holdfast.runner.console.screen import Screen
 
 _BEHAVE_HOOK_ERROR = re.compile(r"^(?:HOOK-ERROR in (?!\w+_all)|CLEANUP-ERROR in ).*", re.MULTILINE | re.DOTALL)
 _FRAME = re.compile(r'^  File "(.*)", line (\d+)', re.MULTILINE)

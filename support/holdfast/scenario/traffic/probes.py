@@ -8,13 +8,13 @@ from dataclasses import dataclass, field, replace
 from typing import NamedTuple
 
 from holdfast.base.errors import Broken, Unknown, explanation_of
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import eventually
 from holdfast.kube import ApiError
 from holdfast.observer.run import ObserverError, ProbeRun
 from holdfast.scenario.platform.workloads import Workload
 from holdfast.verdicts.attempts import Attempt, Journal
 from holdfast.verdicts.ledger import StoredRow
+lazy from holdfast.base.matchers import ComplaintMatcher, without_complaints
 
 _RECONNECT_TIMEOUT_S = 60.0  # for the observer on a partitioned node to become reachable again
 _STOP_TIMEOUT_S = 30.0  # for the attempts in flight to end; their longest deadline is 12 s

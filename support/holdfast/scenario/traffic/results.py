@@ -6,9 +6,9 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from math import isfinite
 
-from holdfast.facts.timeline import DowntimeSpan, TimelineEvent
 from holdfast.verdicts.attempts import Attempt
 from holdfast.verdicts.ledger import StoredRow
+lazy from holdfast.facts.timeline import DowntimeSpan, TimelineEvent
 
 # Probe -> start and end of each period whose outage a step has published.
 ReportedOutages = Mapping[str, Sequence[tuple[float, float]]]

@@ -24,11 +24,11 @@ from holdfast.faults.base import Marker
 from holdfast.observer.agent.connection_errors import exhausted_setting
 from holdfast.observer.run import ObserverError, ProbeRun
 from holdfast.scenario.traffic import Traffic
-from holdfast.scenario.traffic.response_times import attach_response_times
 from holdfast.scenario.traffic.slow_traffic import describe_low_rate
 from holdfast.scenario.traffic.spec import UNKNOWN_INSTANCES
 from holdfast.scenario.world import AboutTraffic, World
 from holdfast.verdicts.attempts import Attempt, EmergencyStop, Journal
+lazy from holdfast.scenario.traffic.response_times import attach_response_times
 
 _MIN_SUCCESSES = 3  # enough to show that traffic without a warm-up works
 _EMERGENCY_STOP_TIMEOUT_S = 60.0  # for the requests in flight, and the single trial requests after the stop, to end

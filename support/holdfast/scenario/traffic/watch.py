@@ -14,7 +14,6 @@ from typing import Protocol
 
 from holdfast.base.errors import Unknown
 from holdfast.base.explanation import Detail
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Deadline, adaptive_interval, eventually
 from holdfast.observer.run import JOURNAL_POLL_S, ObserverError, ProbeRun
 from holdfast.scenario.traffic import slow_traffic
@@ -23,6 +22,7 @@ from holdfast.scenario.traffic.spec import TrafficSpec
 from holdfast.verdicts.attempts import Attempt, Journal, Streak, latest_streak
 from holdfast.verdicts.downtime import STABLE_RECOVERY_S, Moment, Relapses, downtime, find_relapses, recovery_time_since
 from holdfast.verdicts.evidence import MIN_BASELINE, requests_to_reach
+lazy from holdfast.base.matchers import ComplaintMatcher, without_complaints
 
 FULL_RECOVERY_S = 120.0  # the system must be healthy again this soon after every fault, whatever the scenario says
 

@@ -6,7 +6,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from enum import Enum
 
-from holdfast.watch.changes.states import NodeState, Owner, PodState, WorkloadState
+lazy from holdfast.watch.changes.states import NodeState, Owner, PodState, WorkloadState
 
 
 class ChangeKind(Enum):
