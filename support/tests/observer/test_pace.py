@@ -88,6 +88,14 @@ def test_an_error_without_a_fault_halves_the_peak_rate_but_not_the_steady_rate()
     assert (pace.steady_factor, pace.extra_factor) == (1, 0)
 
 
+def test_one_conflict_ends_the_extra_requests():
+    pace, _ = paces(lambda _: 0.002)
+    pace.record_failure(PAGE, 6.0, 6.0, is_conflict=True)
+    for dense in (True, False):
+        pace.set_max_rate(300, 7.0, dense=dense)
+        assert (pace.steady_factor, pace.extra_factor) == (1, 0)
+
+
 def test_429_lowers_the_steady_rate_once_for_each_burst_and_not_below_five():
     pace = RateController(50)
     for _ in range(10):

@@ -144,13 +144,16 @@ class RateController:
         self._raise_at = now + _UNTHROTTLED_S if self._throttle_limit < max(self._max_factor, self._proven) else inf
         return True
 
-    def record_failure(self, series: Series, planned: float, now: float) -> None:
+    def record_failure(self, series: Series, planned: float, now: float, *, is_conflict: bool = False) -> None:
         """Adjust the rate after a failed request that was scheduled for the time `planned`.
 
         Outside a fault, halve a rate that is above the plan, because some rate limiters return 503. During a fault, a
         quick failure only counts as a latency sample. `series` is (probe name, whether it was an extra request).
+        A conflict ends the extra requests for good, because writes can collide at any rate at which they overlap.
         """
-        if self.dense:
+        if is_conflict and self.extra_factor:
+            self._ceiling = 1.0
+        elif self.dense:
             if now - planned < _TIMED_OUT_S:
                 self._adjust_to_latency(series, planned, now)
         elif planned >= self._changed_at and self.extra_factor:

@@ -35,7 +35,7 @@ _KEPT_RUNS_S = 6 * 3600.0  # seconds that the lines of an old run are kept
 _KEPT_BYTES = 200 * 2**20  # of old runs; the volume must also hold the new ones, of up to 100 MiB each
 _GRACE_S = 2.0  # seconds after the deadline of the last attempt until a run counts as ended
 _IDLE_S = 0.05  # how often to check whether extra attempts are due
-_TOO_MANY_REQUESTS = 429
+_CONFLICT, _TOO_MANY_REQUESTS = 409, 429
 JOURNEY_LIMIT_MESSAGE = (
     "the journey has reached the limit `most_journeys` in the profile: raise it for a scenario of this length"
 )
@@ -420,7 +420,7 @@ class AgentRun:
         if served:
             self._pace.record_response((probe.name, extra), planned, now())
         else:
-            self._pace.record_failure((probe.name, extra), planned, now())
+            self._pace.record_failure((probe.name, extra), planned, now(), is_conflict=result.status == _CONFLICT)
             if self._slow_start and not (self._faulted or self._braked) and exhausted_setting(result.error):
                 self._braked = True  # at the first such error, because the application needs the connections
                 counts = {"failed": 1, "of": 1, "well_at_first": False, "ever_served": False}
