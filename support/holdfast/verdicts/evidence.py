@@ -1,6 +1,6 @@
 """How many requests a verdict needs, and what a given number of them can show.
 
-A sample covers a period of time, so slow traffic needs fewer requests. It is never too small to reach every instance.
+A sample covers a period of time, so slow traffic needs fewer requests. It must still hit a single faulty instance.
 """
 
 from __future__ import annotations
@@ -9,14 +9,14 @@ from math import ceil, comb, log, sqrt
 
 MIN_BASELINE = 5  # successes before a fault, which show that the service works
 
-_MISS_CHANCE = 0.01  # that a sample reaches every instance but the faulty one
+_MISS_CHANCE = 0.01  # the probability that a sample misses the one faulty instance
 _SIGNIFICANCE = 0.05
 _Z = 1.96  # the standard deviations of a 95 % confidence interval
-_FULL_SAMPLE = 1000  # requests from which a measured error rate is taken as it is
+_FULL_SAMPLE = 1000  # with at least so many requests, an error rate gets no test of significance
 
 
 def requests_to_reach(instances: int) -> int:
-    """Return how many requests reach one given instance among so many, even if they are balanced at random."""
+    """Return how many requests hit one given instance with a probability of 99 %, if they are balanced at random."""
     return 1 if instances <= 1 else ceil(log(_MISS_CHANCE) / log(1 - 1 / instances))
 
 

@@ -14,7 +14,8 @@ from math import inf
 from holdfast.verdicts.attempts import Attempt, end_time, start_time
 from holdfast.verdicts.unobserved import UnobservedPeriod, longest_observed_part
 
-MIN_NOTICEABLE_S = 0.5  # a shorter wait is jitter, and a shorter outage beside the longest shows only in the error rate
+# A shorter wait is jitter. Shorter outages, other than the longest, count only towards the error rate.
+MIN_NOTICEABLE_S = 0.5
 
 _LATENCY_SAMPLES = 20  # the slowest of so many responses before a gap shows the usual latency
 
@@ -28,7 +29,7 @@ class SuccessGap:
     start: float  # when the earlier success ended
     end: float
     failure_period: tuple[float, float] | None = None  # the period that `lower` measures; None if no request failed
-    has_hung: bool = False  # whether requests waited for its end, and then succeeded
+    has_hung: bool = False  # whether requests hung until the gap ended, and then succeeded
 
 
 def find_success_gaps(

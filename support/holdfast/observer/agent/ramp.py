@@ -118,8 +118,8 @@ class Ramp:
         has_lasted = now - self._stage_start >= _CONFIRM_S
         rounds = len(self._loads)
         requests = rounds * self._batch_size
-        if has_lasted and rounds > 1 and requests <= _CONFIRM_REQUESTS:  # more such slow rounds would take too long
-            typical = min(self._loads)
+        if has_lasted and rounds > 1 and requests <= _CONFIRM_REQUESTS:  # too few slow rounds for a median
+            typical = min(self._loads)  # the round in which the batch was spread best
         elif rounds >= _ROUNDS:
             typical = median(self._loads[-_ROUNDS:])
         else:

@@ -14,7 +14,7 @@ from holdfast.verdicts.verdict import MIN_SUCCESSES
 MIN_REQUESTS_IN_RELEASE = 3000  # a minute of page requests
 UNKNOWN_INSTANCES = 4  # assumed if the profile names no workload
 
-# A sample needs no more requests than the traffic sends in these times, except to reach every instance and connection.
+# How long each sample should take. It takes longer only if that is needed to hit a single faulty pod or connection.
 _RECOVERY_S = 20.0
 _SINCE_FAULT_S = 15.0
 _RELEASE_S = 60.0
@@ -62,7 +62,7 @@ class TrafficSpec:
     titles: Mapping[str, str] = field(default_factory=dict)  # probe -> what it does
 
     def fitted_to(self, journal: Journal, leading: str) -> Self:
-        """Return a copy whose samples take no longer than usual at the rate that the slow start has found.
+        """Return a copy whose sample sizes are scaled down to the rate that the slow start has found.
 
         `leading` names the stream of requests that verdicts are about.
         """
@@ -89,7 +89,7 @@ class TrafficSpec:
 class WritersSpec(TrafficSpec):
     """The specification of holdfast's own writers to a store, which has other defaults."""
 
-    # A write every 5 ms bounds an outage closely, and hits the 200 ms that asynchronous commits may lose.
+    # A write every 5 ms bounds an outage closely, and falls into the 200 ms that asynchronous commits may lose.
     max_rate: float = 200.0
     dense_during_fault: bool = True
     continues_after_verdict: bool = True
