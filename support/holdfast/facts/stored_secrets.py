@@ -142,7 +142,7 @@ def log_masker(cluster: Cluster, namespace: str, pods: Iterable[Json]) -> Output
 def _credentials_in_specs(pods: Iterable[Json]) -> Iterator[str]:
     """Yield the passwords and tokens that pods have as plain environment variables."""
     for pod in pods:
-        for container in pod["spec"].get("containers", []):
+        for container in [*pod["spec"].get("initContainers", []), *pod["spec"].get("containers", [])]:
             for variable in container.get("env") or []:
                 value = variable.get("value") or ""
                 yield from secrets_in_text(value, is_credential_name)
