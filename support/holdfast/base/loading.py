@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import gc
 import sys
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator, Mapping
 from contextlib import contextmanager
 from types import LazyImportType
 
@@ -29,8 +29,15 @@ def gc_paused() -> Iterator[None]:
             gc.enable()
 
 
-def resolve_lazy_imports() -> None:
-    """Import all that holdfast's loaded modules import lazily, and what that imports in turn."""
+def resolve_lazy_imports(step_files: Iterable[Mapping[str, object]] = ()) -> None:
+    """Import all that holdfast's loaded modules import lazily, and what that imports in turn.
+
+    `step_files` has the global names of each step file, because those are not modules.
+    """
+    for names in step_files:
+        for value in list(names.values()):
+            if isinstance(value, LazyImportType):
+                value.resolve()
     resolved: set[str] = set()
     while pending := [name for name in list(sys.modules) if name.startswith("holdfast.") and name not in resolved]:
         for name in pending:

@@ -23,6 +23,7 @@ from behave.runner_util import PathManager, exec_file
 from behave.step_registry import setup_step_decorators
 
 from holdfast.base.errors import Refusal
+from holdfast.base.loading import resolve_lazy_imports
 from holdfast.base.paths import examples_dir, resolved_source_file, shipped_dir, system_of
 from holdfast.checks import dependencies, inspections, named_stores, network_policies, nodes, served
 from holdfast.checks.calls import call_counts, proxy_faults
@@ -108,6 +109,7 @@ class _State:
 
     scope: StepScope | None = None
     systems_by_file: dict[Path, list[str]] = field(default_factory=dict)  # has every loaded step file
+    globals_by_file: dict[Path, dict[str, object]] = field(default_factory=dict)
     preferred_systems: list[str] = field(default_factory=list)  # those of the running scenario
 
 
@@ -203,9 +205,15 @@ def _load(scope: StepScope) -> None:
             for system in systems_in(system_names):
                 behave.register_type(**resolved(system.types))
             lazy_modules = _STEP_LOGIC if is_shipped(str(file)) else ()
-            exec_file(str(file), {**step_globals, "__lazy_modules__": lazy_modules})
+            _STATE.globals_by_file[file] = {**step_globals, "__lazy_modules__": lazy_modules}
+            exec_file(str(file), _STATE.globals_by_file[file])
             behave.use_default_step_matcher()
     registry.translator = Translator(shipped_definitions(), scope.chosen_profiles or scope.profiles)
+
+
+def import_step_logic() -> None:
+    """Import now what the loaded steps would import when they first run."""
+    resolve_lazy_imports(_STATE.globals_by_file.values())
 
 
 def _step_files(scope: StepScope) -> dict[Path, list[str]]:

@@ -72,7 +72,9 @@ def load_profile(name: str) -> Profile:
         raise _invalid_profile_error(file, chain(describe_errors(error, Profile), other_errors)) from error
     if errors := list(islice(chain(other_errors, limit_type_errors(profile.limits)), MAX_REPORTED_ERRORS + 1)):
         raise _invalid_profile_error(file, errors)
-    return profile.model_copy(update={"own": profile.own | own_flags})
+    # A watch replaces entries, so each caller gets its own sections.
+    sections = {name: dict(section) for name, section in profile if section and isinstance(section, dict)}
+    return profile.model_copy(update={**sections, "own": profile.own | own_flags})
 
 
 @lru_cache(maxsize=16)

@@ -21,7 +21,7 @@ from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.feature_files import read
 from holdfast.base.feature_settings import use_language
 from holdfast.base.interrupts import terminate_with_parent
-from holdfast.base.loading import gc_paused, resolve_lazy_imports
+from holdfast.base.loading import gc_paused
 from holdfast.base.paths import is_user_feature, shipped_dir, system_of, use_workspace_of, workspace_dir
 from holdfast.base.stops import StopMarker
 from holdfast.base.terminal import HEARTBEAT
@@ -289,7 +289,9 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
             self._reject_undefined_steps()
         replace_reporters(self.config)
         if any(map(injects_faults, self._selected_scenarios())):
-            resolve_lazy_imports()  # no import may delay a measurement, or fail when a fault must be reverted
+            from holdfast.language import vocabulary
+
+            vocabulary.import_step_logic()  # no import may delay a measurement, or fail when a fault must be reverted
         self._loading.close()
         try:
             return self.run_all()
