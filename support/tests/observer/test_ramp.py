@@ -57,6 +57,13 @@ def test_two_slow_pods_are_measured_quickly_even_if_some_batches_land_on_one(unl
     assert last_batch_at < 7 + unlucky_batches
 
 
+@pytest.mark.parametrize("cached", [{1}, {5, 6}])
+def test_one_fast_round_does_not_end_the_slow_start_at_the_full_rate(cached):
+    worker, requests = Queue(lambda _: 1), count()
+    journal = simulate(lambda now: (0.01, OK) if next(requests) in cached else worker(now), 30, slow_start=True)
+    assert journal.planned_rates[PAGE] < 0.9
+
+
 def test_a_slow_first_second_does_not_lower_the_rate():
     assert not simulate(Queue(lambda now: 5 if now < 1.5 else 500), 8, slow_start=True).is_slow
 

@@ -118,8 +118,9 @@ class Ramp:
         has_lasted = now - self._stage_start >= _CONFIRM_S
         rounds = len(self._loads)
         requests = rounds * self._batch_size
-        if has_lasted and rounds > 1 and requests <= _CONFIRM_REQUESTS:  # too few slow rounds for a median
-            typical = min(self._loads)  # the round in which the batch was spread best
+        if has_lasted and self._batch_size > 1 and rounds > 1 and requests <= _CONFIRM_REQUESTS:
+            # Such slow rounds are too few for a median. In the best one, the batch was spread over the most pods.
+            typical = max(min(self._loads), self._load / 2)  # anything faster came from a cache
         elif rounds >= _ROUNDS:
             typical = median(self._loads[-_ROUNDS:])
         else:
