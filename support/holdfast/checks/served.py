@@ -195,6 +195,9 @@ def _pod_replacement_statistics(world: World, sample_start: SampleStart, *, dens
 
     rollback = None
     if traffic.run.journal.is_slow:  # its sample may take longer than a release may last
+        if fault_ended < inf and not is_release_broken():  # so few requests may not have reached each new pod yet
+            of_new_pods = SampleStart(fault_ended, traffic.specification.requests_to_each_instance, by_fault=True)
+            sample.await_requests(world, of_new_pods, dense_count=True, unless=is_release_broken)
         rollback = fault_window.roll_back(world, dense=not is_release_broken())
     if not is_release_broken():
         sample.await_requests(world, sample_start, dense_count=dense_count, unless=is_release_broken)
@@ -378,9 +381,15 @@ def _check_each_group(
         if group not in (SERVED, *statistics.groups):
             raise Unknown(f"there are no {group} customers in this scenario")
         problems: list[str] = []
+        undecided: Unknown | None = None
         for name, group_statistics in statistics.groups.items():
-            if group in (SERVED, name):
-                problems.extend(f"{name} customers: {problem}" for problem in judge(group_statistics))
+            try:
+                if group in (SERVED, name):
+                    problems.extend(f"{name} customers: {problem}" for problem in judge(group_statistics))
+            except Unknown as unknown:  # another group may still break the promise
+                undecided = undecided or unknown
+        if undecided and not problems:
+            raise undecided
         return problems
 
     return complaints

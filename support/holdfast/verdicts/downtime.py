@@ -147,8 +147,11 @@ def downtime(
     )
 
 
-def allow_for_gaps(bounds: Downtime, unobserved: Sequence[UnobservedPeriod]) -> Downtime:
-    """Return bounds that hold whether the service was up or down while nothing was measured."""
+def allow_for_gaps(bounds: Downtime, unobserved: Sequence[UnobservedPeriod], hang_s: float = 0.0) -> Downtime:
+    """Return bounds that hold whether the service was up or down while nothing was measured.
+
+    `hang_s` is the longest time for which requests were seen to hang.
+    """
     if not unobserved:
         return bounds
     certain = [longest_observed_part(outage.first_failed, outage.last_failed, unobserved) for outage in bounds.outages]
@@ -161,7 +164,7 @@ def allow_for_gaps(bounds: Downtime, unobserved: Sequence[UnobservedPeriod]) -> 
             joined_start = start
         joined_end = max(joined_end, end)
         upper = max(upper, joined_end - joined_start)
-    return replace(bounds, lower=min(bounds.lower, max(certain, default=0.0)), upper=upper)
+    return replace(bounds, lower=min(bounds.lower, max([hang_s, *certain])), upper=upper)
 
 
 def recovery_time_since(attempts: Sequence[Attempt], moment: Moment, fault: float) -> Downtime:

@@ -86,9 +86,9 @@ def find_success_gaps(
     return [_allowing_for(unobserved, gap) for gap in result] if unobserved else result
 
 
-def longest_hang(attempts: Iterable[Attempt], since: float) -> float:
+def longest_hang(attempts: Iterable[Attempt], since: float, unobserved: Sequence[UnobservedPeriod] = ()) -> float:
     """Return a lower bound on the longest time for which all requests waited, before they succeeded after all."""
-    gaps = find_success_gaps(attempts, since, only_notable=True)
+    gaps = find_success_gaps(attempts, since, unobserved, only_notable=True)
     return max((gap.lower for gap in gaps if gap.has_hung), default=0.0)
 
 

@@ -27,6 +27,7 @@ from holdfast.verdicts.downtime import (
     recovery_time_since,
 )
 from holdfast.verdicts.evidence import MIN_BASELINE
+from holdfast.verdicts.gaps import longest_hang
 from holdfast.verdicts.own_load import OVERLOAD_REMEDY, find_self_inflicted_failures
 from holdfast.verdicts.unobserved import UnobservedPeriod, describe_unobserved
 
@@ -140,9 +141,11 @@ def measure(
     def bounds_of(sample: Sequence[Attempt]) -> Downtime:
         uncorrected = recovery_time_since(sample, since, fault) if since else downtime(sample, fault, patience=patience)
         extended = find_relapses(sample, fault, since).extend_downtime(uncorrected, since)
-        if since and unobserved:  # the last failure may lie at the end of the last gap
+        if not unobserved:
+            return extended
+        if since:  # the last failure may lie at the end of the last gap
             return replace(extended, upper=max(extended.upper, unobserved[-1].end - since.earliest))
-        return allow_for_gaps(extended, unobserved)
+        return allow_for_gaps(extended, unobserved, longest_hang(sample, fault, unobserved))
 
     attempts = [attempt for attempt in journal.attempts(probe) if journal.warm_up_ended_at <= attempt.start < until]
     bounds = bounds_of(attempts)

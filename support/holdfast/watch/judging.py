@@ -25,7 +25,6 @@ from holdfast.scenario.judging.outages import unreported_outages
 from holdfast.scenario.world import World
 from holdfast.stores.common import ledger, readers
 from holdfast.verdicts.attempts import Journal, measure_unobserved_time
-from holdfast.verdicts.evidence import requests_to_reach
 from holdfast.verdicts.unobserved import require_observed
 from holdfast.verdicts.verdict import describe_own_failures
 from holdfast.watch.change import ChangeResult
@@ -43,8 +42,8 @@ def end_traffic(world: World, within: float) -> None:
     traffic, deadline = world.traffic, Deadline(within)
     began_at = incident_of(world).fault_started_at
     ended_at = began_at + max(0.0, world.things.get(ChangeResult).seconds)
-    to_every_instance = min(traffic.specification.min_successes, requests_to_reach(traffic.specification.instances))
-    traffic.copy_with(min_successes=to_every_instance).settle(ended_at, within, lambda: True)
+    after_change = traffic.copy_with(min_successes=traffic.specification.requests_to_each_instance)
+    after_change.settle(ended_at, within, lambda: True)
     traffic.settle(began_at, deadline.left(), lambda: True)
     traffic.stop_all()
 

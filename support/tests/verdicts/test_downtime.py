@@ -9,7 +9,16 @@ from dataclasses import dataclass, replace
 import pytest
 
 from holdfast.verdicts.attempts import Attempt, AttemptOutcome, Journal, latest_streak, measure_unobserved_time
-from holdfast.verdicts.downtime import STABLE_RECOVERY_S, Moment, downtime, longest_gap, recovery_time_since
+from holdfast.verdicts.downtime import (
+    STABLE_RECOVERY_S,
+    Moment,
+    allow_for_gaps,
+    downtime,
+    longest_gap,
+    recovery_time_since,
+)
+from holdfast.verdicts.gaps import longest_hang
+from holdfast.verdicts.unobserved import UnobservedPeriod
 from holdfast.verdicts.verdict import measure
 
 BEFORE_S, AFTER_S = 15.0, 25.0  # seconds of a healthy service around each simulated outage
@@ -244,6 +253,12 @@ def hanging_between(start, end):
 def test_a_hang_after_which_every_request_succeeds_has_two_close_bounds():
     bounds = downtime(hanging_between(10, 18), 10)
     assert (bounds.lower, bounds.upper) == pytest.approx((7.96, 8.1))
+
+
+def test_a_hang_still_counts_if_nothing_was_measured_at_another_time():
+    attempts, unobserved = hanging_between(10, 18), [UnobservedPeriod(25, 26, "lost")]
+    bounds = allow_for_gaps(downtime(attempts, 10), unobserved, longest_hang(attempts, 10, unobserved))
+    assert bounds.lower == pytest.approx(7.96)
 
 
 def test_slow_responses_are_no_hang():

@@ -69,6 +69,15 @@ def test_an_error_rate_is_judged_if_the_sample_can_show_it(failed, requests, per
     assert meets_limit(failed, requests, percent) is is_kept
 
 
+def test_an_undecided_group_of_customers_does_not_hide_one_that_fails():
+    def sample(failed):
+        return RequestStatistics(48, failed, ["status 500"], 0.1, 48)
+
+    statistics = replace(sample(49), requests=96, groups={"invited": sample(1), "ordinary": sample(48)})
+    (complaint,) = has_error_rate_at_most(1).complaints(statistics)
+    assert complaint.startswith("ordinary customers: 48 of 48")
+
+
 @pytest.mark.parametrize("failed", [1, 2])
 def test_a_failure_in_a_small_sample_neither_keeps_nor_breaks_a_low_error_rate(failed):
     with pytest.raises(Unknown, match=f"{failed} of 48 requests failed. That is too few"):

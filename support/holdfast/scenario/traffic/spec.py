@@ -61,6 +61,11 @@ class TrafficSpec:
     target: str = "the system"  # what receives the traffic, such as 'the website "blog"'
     titles: Mapping[str, str] = field(default_factory=dict)  # probe -> what it does
 
+    @property
+    def requests_to_each_instance(self) -> int:
+        """How many requests must follow a replacement of the instances, so that a faulty new one is noticed."""
+        return min(self.min_successes, requests_to_reach(self.instances))
+
     def fitted_to(self, journal: Journal, leading: str) -> Self:
         """Return a copy whose sample sizes are scaled down to the rate that the slow start has found.
 

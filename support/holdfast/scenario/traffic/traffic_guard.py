@@ -45,14 +45,23 @@ def start_traffic(world: World, traffic: Traffic) -> None:
     Raise Refusal if this run's traffic has overloaded the same target before.
     """
     world.traffic = traffic
-    replica_counts = [entry.min_pods for entry in world.installation.profile.entries.values()]
-    traffic.specification = replace(traffic.specification, instances=max(replica_counts, default=UNKNOWN_INSTANCES))
+    traffic.specification = replace(traffic.specification, instances=_count_instances(world))
     if traffic.specification.max_rate:
         traffic.specification = replace(
             traffic.specification, max_rate=world.installation.pace(traffic.specification.max_rate)
         )
     world.clean_ups.add("stop the test traffic", lambda: _stop_and_report(traffic))
     guard_of(world).watch(traffic)
+
+
+def _count_instances(world: World) -> int:
+    """Return the most pods that any workload has. Where the profile gives only a minimum, they are counted."""
+    system = world.installation
+    counts = []
+    for name, entry in system.profile.entries.items():
+        is_exact = entry.replicas == entry.min_pods and not entry.autoscaler
+        counts.append(entry.min_pods if is_exact else max(entry.min_pods, len(system.parts.pods(name))))
+    return max(counts, default=UNKNOWN_INSTANCES)
 
 
 def guard_of(world: World) -> TrafficGuard:

@@ -178,6 +178,17 @@ def test_a_release_is_in_effect_until_its_last_old_pod_is_gone(world: World) -> 
     assert statistics.all_requests.failed == 0
 
 
+def test_slow_traffic_reaches_the_new_pods_before_the_rollback(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
+    world.things.put(rollout.release(world))
+    monkeypatch.setattr(type(world.traffic.run.journal), "is_slow", True)
+    specified(world.traffic, instances=4)
+    ends, await_end = [], fault_window.await_end
+    monkeypatch.setattr(fault_window, "await_end", lambda world: (ends.append(await_end(world)), ends[-1])[1])
+    served.collect_statistics(world)
+    journal = world.traffic.stop()
+    assert sum(ends[0] <= attempt.start < journal.marks["rollback"] for attempt in journal.attempts()) >= 17
+
+
 def test_a_defective_release_is_in_effect_until_its_rollback(world: World) -> None:
     world.things.put(release_without_image(world, world.suite.cluster))
     assert rollout.is_stuck(world)
