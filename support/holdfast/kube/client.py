@@ -216,6 +216,8 @@ class Cluster:
         previous: bool = False,
         since_s: int | None = None,
         tail: int | None = None,
+        timestamps: bool = False,
+        limit_bytes: int | None = None,
     ) -> str:
         """Return a container's log, or with `previous` the log from before its last restart."""
         query = {
@@ -223,6 +225,8 @@ class Cluster:
             "previous": "true" if previous else None,
             "sinceSeconds": since_s,
             "tailLines": tail,
+            "timestamps": "true" if timestamps else None,
+            "limitBytes": limit_bytes,
         }
         path = kind_of("pods").path(namespace, pod, "log")
         return self._transport.send("GET", path, query, None, "", api_timeout_s()).decode(errors="replace")

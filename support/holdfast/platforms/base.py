@@ -23,7 +23,7 @@ from holdfast.kube.execution import ExecResult
 from holdfast.kube.lookups import certificates_in
 from holdfast.observer.observer import Observer
 from holdfast.platforms.faults import FaultBuilder, FaultSession
-from holdfast.platforms.instances import InstanceReader
+from holdfast.platforms.instances import InstanceLog, InstanceReader
 from holdfast.profiles import Profile
 lazy from holdfast.facts.stored_secrets import OutputMasker
 lazy from holdfast.kube.locality import Resolve
@@ -147,6 +147,10 @@ class Platform(ABC):
         tail: int | None = None,
     ) -> str:
         """Return an instance's log, or with `previous` the log from before its last restart."""
+
+    def logs_between(self, profile: Profile, since: datetime, until: datetime) -> Sequence[InstanceLog]:
+        """Return the logs of this period, also of the instances that the profile does not name. They may go on."""
+        return ()
 
     @abstractmethod
     def secret(self, namespace: str, place: str) -> str:

@@ -52,6 +52,15 @@ class Pod:
         return f"{self.name} ({self.problem or 'not ready'})"
 
 
+@dataclass(frozen=True, slots=True)
+class InstanceLog:
+    """The log of one container. Each line begins with its time, and nothing is masked yet."""
+
+    workload: str  # its name on the platform
+    namespace: str
+    text: str = field(repr=False)
+
+
 class Storage(Enum):
     """What is mounted at a path."""
 

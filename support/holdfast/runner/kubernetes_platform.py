@@ -36,9 +36,11 @@ from holdfast.observer.install import NAMESPACE
 from holdfast.observer.leftovers import ConfigMapBook
 from holdfast.observer.observer import Observer
 from holdfast.platforms.base import ConfigSnapshot, Platform
+from holdfast.platforms.instances import InstanceLog
 from holdfast.platforms.kubernetes.commands import aimed_at
 from holdfast.platforms.kubernetes.configuration import snapshot_namespace, snapshot_related_objects
 from holdfast.platforms.kubernetes.faults import KubernetesFaults
+from holdfast.platforms.kubernetes.logs import read_logs_since
 from holdfast.platforms.kubernetes.workloads import WorkloadReader
 from holdfast.profiles import Profile
 from holdfast.profiles.live import complete_from_cluster
@@ -131,6 +133,10 @@ class KubernetesPlatform(Platform):
         tail: int | None = None,
     ) -> str:
         return self._cluster.logs(namespace, pod, container, previous=previous, since_s=since_s, tail=tail)
+
+    def logs_between(self, profile: Profile, since: datetime, until: datetime) -> list[InstanceLog]:
+        del until  # the API has no such parameter
+        return read_logs_since(self._cluster, profile, since)
 
     def secret(self, namespace: str, place: str) -> str:
         name, _, key = place.partition("/")

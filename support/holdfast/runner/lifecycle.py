@@ -54,9 +54,11 @@ from holdfast.scenario.suite import FaultSession, Lazy, Suite
 from holdfast.scenario.traffic.traffic_guard import TrafficFails, guard_of
 from holdfast.scenario.world import World
 lazy from holdfast.checks.diagnosis import describe_faults_of_other_runs, known_causes, logged_errors
+lazy from holdfast.checks.outage_causes import diagnose_outages
 lazy from holdfast.report.chat import announcements
 lazy from holdfast.runner.host_cpu import CpuTicks
 lazy from holdfast.scenario.judging.outages import publish
+lazy from holdfast.watch.change import ChangeIncident
 
 _SCENARIO_NUMBERS = itertools.count(1)  # of the scenarios of this process
 
@@ -369,7 +371,12 @@ def _diagnose_platform(world: World) -> None:
             meanwhile = problems
         else:
             causes += problems
-            meanwhile = [] if causes else list(logged_errors(world.installation))
+            meanwhile = []
+        if not isinstance(world.find_incident(Incident), ChangeIncident):  # its steps have named the causes
+            for traffic in world.all_traffic:
+                meanwhile += diagnose_outages(world, traffic)
+        if not (causes or meanwhile or is_fault_ongoing(world)):
+            meanwhile += logged_errors(world.installation)
     except Exception as error:  # a diagnosis must never hide what went wrong before it
         attach_text("The platform could not be diagnosed", f"{type(error).__name__}: {error}")
         return

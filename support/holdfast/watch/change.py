@@ -11,10 +11,12 @@ from dataclasses import dataclass, field
 from typing import Protocol, cast
 
 from holdfast.base.errors import Broken, Unknown
-from holdfast.base.explanation import Explanation
+from holdfast.base.explanation import Complaint, Explanation
 from holdfast.base.terminal import activity, format_elapsed
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
 from holdfast.checks.endurance.measuring import keep_measuring
+from holdfast.checks.outage_causes import diagnose_outages, quote_logs
+from holdfast.checks.outage_causes.history import PlatformHistory, website_workloads
 from holdfast.checks.workloads import rollout
 from holdfast.facts.attach import attach_text
 from holdfast.facts.caveats import attach_caveat
@@ -22,12 +24,14 @@ from holdfast.facts.change_summary import attach_change_summary
 from holdfast.faults.base import Fault, Injection, Marker, NothingToRevert
 from holdfast.journeys.data_loss_window import UnknownChange
 from holdfast.scenario.incident import WorkloadIncident
+from holdfast.scenario.judging.blame import record_causes
 from holdfast.scenario.traffic import streams
 from holdfast.scenario.traffic.traffic_guard import guard_of
 from holdfast.scenario.world import World
 from holdfast.verdicts.downtime import Moment
 from holdfast.verdicts.recovery_budget import NOT_DERIVED
 from holdfast.watch.baseline import Baseline
+from holdfast.watch.changes.history import history_from
 from holdfast.watch.changes.instances import InstanceRecorder
 from holdfast.watch.changes.log import ChangeLog
 from holdfast.watch.changes.recorder import recorder_of_cluster
@@ -67,6 +71,7 @@ class ChangeResult:
     cluster_changed: bool = True  # whether anything changed in the cluster
     failures: Sequence[str] = ()  # a sentence for each Job that has failed, and each Rollout that was aborted
     partly_replaced: Sequence[str] = ()  # a sentence for each operator that may not have finished
+    failure_logs: Sequence[str] = ()  # what was logged while a failed Job ran
 
     @property
     def failure(self) -> Explanation | None:
@@ -74,7 +79,8 @@ class ChangeResult:
         if not self.failures:
             return None
         headline = f"The change is incomplete: {'; '.join(self.failures)}."
-        return Explanation(headline, remedies=["Read the logs of its pods, and fix or roll back the release."])
+        remedy = "Read the logs of its pods, and fix or roll back the release."
+        return Explanation(headline, causes=self.failure_logs, remedies=[remedy])
 
 
 @dataclass(frozen=True, slots=True)
@@ -88,6 +94,14 @@ class TeamChange(NothingToRevert):
 @dataclass(slots=True)
 class ChangeIncident(WorkloadIncident):
     """A team's change under traffic. It is over before any Then step runs."""
+
+    _diagnosis: Sequence[Complaint] | None = field(default=None, init=False)
+
+    def blame_known_causes(self) -> Sequence[Complaint]:
+        """Record and return what coincides with the outages."""
+        if self._diagnosis is None:
+            self._diagnosis = diagnose_outages(self.world, self.traffic)
+        return record_causes(self.world, self._diagnosis)
 
     def await_end(self) -> None:
         """Wait until enough requests have succeeded after the change."""
@@ -138,6 +152,9 @@ def measure_change(world: World, change: WatchedChange, settle_timeout_s: float)
             attach_change_summary(log.summary())
             rotated = baseline.adopt_changes()
 
+    workloads = website_workloads(world)
+    names = {name: workload for workload in workloads for name in system.profile.entry(workload).names}
+    world.things.put(history_from(log, {workload: ready_pods[workload] for workload in workloads}, names))
     if traffic := world.find_traffic():
         incident = ChangeIncident(world, traffic, None, missing="missing after the change")
         proof = " ".join(log.summary())
@@ -152,10 +169,16 @@ def measure_change(world: World, change: WatchedChange, settle_timeout_s: float)
         rotated,
         cluster_changed=not log.no_change_notes(),
         failures=settlement.failures,
+        failure_logs=_quote_failed_jobs(world),
         partly_replaced=settlement.partly_replaced,
     )
     world.things.put(result)
     return result
+
+
+def _quote_failed_jobs(world: World) -> list[str]:
+    periods = [(job.start, job.end) for job in world.things.get(PlatformHistory).jobs if job.has_failed]
+    return list(quote_logs(world.installation, periods)) if periods else []
 
 
 def record_changes(world: World) -> Recorder:

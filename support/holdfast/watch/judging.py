@@ -14,10 +14,12 @@ from holdfast.base.expect import expect
 from holdfast.base.explanation import Explanation
 from holdfast.base.waiting import Deadline
 from holdfast.checks import failed_requests, sample, served
-from holdfast.checks.web import read_back
+from holdfast.checks.outage_causes import diagnose_sign_outs
+from holdfast.checks.web import read_back, sessions
 from holdfast.facts.outages import PublishedOutage, describe_outage, verdict_of_bounds
 from holdfast.facts.requests import RequestFigures
 from holdfast.facts.writes import attach_inconclusive_read_back
+from holdfast.journeys.repeated import JourneyTraffic
 from holdfast.profiles.stores import QUEUE
 from holdfast.scenario.incident import incident_of
 from holdfast.scenario.inspections.comparison import has_no_differences
@@ -98,7 +100,8 @@ def assert_downtime(world: World, limit: float | None) -> None:
     def explain(outage: PublishedOutage) -> Explanation:
         downtime = describe_outage(replace(outage, promised=None))
         headline = f"At {traffic.specification.target}, {downtime}. The limit on downtime is {limit:g} s."
-        return Explanation(headline, causes=statistics.causes, observations=_error_lines(statistics))
+        causes = statistics.causes or incident_of(world).blame_known_causes()  # requests may only have hung
+        return Explanation(headline, causes=causes, observations=_error_lines(statistics))
 
     for outage in outages:
         if verdict_of_bounds(outage) != "broken":
@@ -180,6 +183,18 @@ def _assert_failure_count(world: World, statistics: served.RequestStatistics, at
 def _error_lines(statistics: served.RequestStatistics) -> list[str]:
     """Return the most frequent errors, each on one line and without the markup of an error page."""
     return [without_markup(error) for error in statistics.errors[:_MAX_ERRORS_SHOWN]]
+
+
+def assert_sessions_survive(world: World) -> None:
+    """Raise Broken if the journey's session was rejected when pods changed. At other times, it may have expired."""
+    traffic = world.traffic
+    customer = traffic.customer if isinstance(traffic, JourneyTraffic) else None
+    began_at = incident_of(world).fault_started_at
+    sign_ins = [attempt for attempt in customer.forced_sign_ins() if attempt.start >= began_at] if customer else []
+    if sign_ins and (causes := diagnose_sign_outs(world, [traffic.run.to_suite_time(each.start) for each in sign_ins])):
+        headline = f"Customers of {traffic.specification.target} were signed out, and would have had to sign in again."
+        with _unless_locked_out(world):
+            raise Broken(Explanation(headline, causes=causes, remedies=[sessions.REMEDY]))
 
 
 def assert_latency(world: World, limit: float) -> None:

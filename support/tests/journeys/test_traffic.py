@@ -126,7 +126,7 @@ def test_the_step_passes_or_fails_and_warns_if_it_cannot_detect_duplicates(
     )
     with patch.object(read_back, "attach_caveat") as told:
         read_back.assert_every_write_once(world)
-    assert any("A second copy" in call.args[0] for call in told.call_args_list) is remarked
+    assert any("stored twice" in call.args[0] for call in told.call_args_list) is remarked
     lab.shop.orders.remove(*of(lab, 1))
     with pytest.raises(Broken) as red:
         read_back.assert_every_write_once(world)

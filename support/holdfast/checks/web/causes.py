@@ -50,9 +50,7 @@ def _inspect_for_causes(world: World, errors: Collection[str], failed_at: Sequen
     if errors:
         rollout_gaps: list[Complaint] = []
         for workload in released_workloads(world):
-            rollout_gaps.extend(
-                rules.ROLLOUT_GAP.found(text).of(workload) for text in read_rollout(system, workload).strategy_problems
-            )
+            rollout_gaps.extend(rollout_gap_findings(system, workload))
         if rollout_gaps:
             return rollout_gaps
     if not any(map(_BACKEND_GONE.search, errors)):
@@ -64,6 +62,11 @@ def _inspect_for_causes(world: World, errors: Collection[str], failed_at: Sequen
         return causes
     services = _services_with_unready_endpoints(system)
     return [*(f"the Service {name} also routes to unready pods (it sets {_UNREADY})" for name in services), *causes]
+
+
+def rollout_gap_findings(system: Installation, workload: str) -> list[Complaint]:
+    """Return a finding if the workload's rollout strategy stops the last old pod before a new one is ready."""
+    return [rules.ROLLOUT_GAP.found(text).of(workload) for text in read_rollout(system, workload).strategy_problems]
 
 
 def _suspected_workloads(world: World) -> Sequence[str]:
@@ -93,8 +96,7 @@ def _pod_level_causes(system: Installation, workloads: Sequence[str], failed_at:
     if not system.platform.is_kubernetes:
         return causes
     for name in workloads:
-        if _lacks_readiness_probe(system, name):
-            causes.append(rules.NO_READINESS_PROBE.found(f"{the(name)} has no readiness probe").of(name))
+        causes.extend(readiness_probe_findings(system, name))
     if failed_at:
         causes.extend(_correlate_with_terminations(system, workloads, failed_at))
     return causes
@@ -130,7 +132,7 @@ def _correlate_with_terminations(
                 f"requests were cut off while a pod terminated: {coinciding} of {len(failed_at)} "
                 f"within {_AFTER_KILLING_S:g} s after a pod of {the(workload)} was told to stop"
             )
-            causes.extend(_early_exit_findings(system, workload))
+            causes.extend(early_exit_findings(system, workload))
     return causes
 
 
@@ -144,7 +146,7 @@ def _workload_of_pod(system: Installation, namespace: str, pod: str) -> str:
     return matches[max(matches, key=len)] if matches else ""
 
 
-def _early_exit_findings(system: Installation, workload: str) -> list[Complaint]:
+def early_exit_findings(system: Installation, workload: str) -> list[Complaint]:
     """Return a finding if the workload's pods can exit before every proxy has dropped their endpoints."""
     pod, name = _pod_spec(system, workload), system.profile.entry(workload).container
     named = [container for container in pod["containers"] if container["name"] == name]
@@ -168,8 +170,11 @@ def _services_with_unready_endpoints(system: Installation) -> list[str]:
     return sorted(name for name in in_front & publishing if specs[name].get("clusterIP") != "None")
 
 
-def _lacks_readiness_probe(system: Installation, workload: str) -> bool:
-    return not any("readinessProbe" in container for container in _pod_spec(system, workload)["containers"])
+def readiness_probe_findings(system: Installation, workload: str) -> list[Complaint]:
+    """Return a finding if the workload has no readiness probe."""
+    if any("readinessProbe" in container for container in _pod_spec(system, workload)["containers"]):
+        return []
+    return [rules.NO_READINESS_PROBE.found(f"{the(workload)} has no readiness probe").of(workload)]
 
 
 def _pod_spec(system: Installation, workload: str) -> Json:

@@ -9,6 +9,7 @@ from holdfast.base.errors import Broken, Unknown, explanation_of
 from holdfast.base.explanation import Complaint, Detail, Explanation, look_at
 from holdfast.base.matchers import ComplaintMatcher, Final, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, excluded_from_timeouts
+from holdfast.checks.outage_causes import diagnose_lost_writes
 from holdfast.checks.workloads import fault_window
 from holdfast.facts.attach import attach_text
 from holdfast.facts.caveats import attach_caveat
@@ -163,8 +164,6 @@ def assert_every_write_once(world: World) -> None:
     if isinstance(traffic, JourneyTraffic):
         within = traffic.visibility_timeout_s
         _warn_of_undetectable_duplicates(traffic)
-    elif isinstance(traffic, ClientTraffic) and traffic.is_read_back:
-        attach_caveat(f"A second copy of what {traffic.specification.target} writes would not have been found.")
     reader = _Reader(incident, within)
     all_there = has_every_write_once(traffic.specification.min_writes)
 
@@ -212,12 +211,10 @@ def _warn_of_undetectable_duplicates(traffic: JourneyTraffic) -> None:
     for record in traffic.records.values():
         if record.detects_duplicates:
             continue
-        also = ""
-        if record.key_of(record.reference_session):
-            also = ", nor a loss whose key was given to somebody else's record"
+        also = ", or lost and its key given to another record" if record.key_of(record.reference_session) else ""
         attach_caveat(
-            f'A second copy of what "{record.write.phrase}" writes would not have been found{also}: '
-            "read it back by its {id}."
+            f'holdfast could not check whether what "{record.write.phrase}" writes was stored twice{also}. '
+            "To check that, let the action in the profile read a list, and search it for the text {id}."
         )
 
 
@@ -248,7 +245,10 @@ def _report_wrong_writes(
         example = lost[len(lost) // 2]
         response = lost_writes.describe_response("for example, one", example, _response_to(traffic, example))
         explanation = replace(
-            explanation, headline=f"{headline} {when.capitalize()}.", observations=[*explanation.observations, response]
+            explanation,
+            headline=f"{headline} {when.capitalize()}.",
+            causes=[*explanation.causes, *diagnose_lost_writes(incident.world, traffic, lost)],
+            observations=[*explanation.observations, response],
         )
     return Broken(explanation, broken.timeline)
 

@@ -11,6 +11,7 @@ from holdfast.base.errors import Broken, Skipped, Unknown, explanation_of
 from holdfast.base.explanation import Explanation
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK
+from holdfast.checks.outage_causes import diagnose_sign_outs
 from holdfast.checks.web.generic_system import GenericSystem
 from holdfast.checks.web.observer_blocked import require_observer_not_blocked
 from holdfast.checks.web.pages import open_page
@@ -32,7 +33,7 @@ _REQUESTS_PER_SESSION = 3  # without sticky sessions, each request may reach ano
 _UNAUTHORIZED = 401
 _PLACEHOLDER_ID = "1999999999"  # stands in for a value that an earlier write would have returned
 _SIGN_OUT = re.compile(r"(?<![a-z])(?:log|sign)s?[-_ ]?(?:out|off)\b|abmeld|deconnex", re.IGNORECASE)
-_REMEDY = (
+REMEDY = (
     "Keep sessions in a store that all pods share and that outlives them, and sign cookies and tokens with "
     "a key from a Secret."
 )
@@ -187,7 +188,7 @@ def _valid_sessions(sessions: Sequence[CustomerSession], page: ProtectedPage) ->
             "although no fault was injected."
         )
         observation = f"{_describe_response(page, sporadic_rejections[0])}, but not every time"
-        raise Broken(Explanation(headline, observations=[observation], remedies=[_REMEDY]))
+        raise Broken(Explanation(headline, observations=[observation], remedies=[REMEDY]))
     if 0 < len(valid) < len(sessions):
         attach_caveat(
             f"Only {len(valid)} of {len(sessions)} sessions of one account were valid at once and are judged."
@@ -205,7 +206,8 @@ def assert_still_signed_in(world: World) -> None:
     if sessions.ended:
         who = f"{sessions.ended} of {sessions.total} customers" if sessions.total > 1 else "Customers"
         headline = f"{who} were signed out, and would have had to sign in again."
-        raise Broken(Explanation(headline, observations=[sessions.evidence], remedies=[_REMEDY]))
+        causes = diagnose_sign_outs(world)
+        raise Broken(Explanation(headline, causes=causes, observations=[sessions.evidence], remedies=[REMEDY]))
     attach_text("Sessions", f"{sessions.total} of {sessions.total} are still valid")
 
 

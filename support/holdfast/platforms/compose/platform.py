@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Mapping, Sequence, Set
+from contextlib import suppress
 from datetime import UTC, datetime, timedelta
 from functools import cached_property
 from urllib.parse import urlsplit
@@ -31,10 +32,12 @@ from holdfast.platforms.compose.instances import ServiceInstances
 from holdfast.platforms.compose.observer import ContainerAgent, ensure_image
 from holdfast.platforms.compose.project import PROJECT_LABEL, Project
 from holdfast.platforms.faults import FaultSession
+from holdfast.platforms.instances import InstanceLog
 from holdfast.profiles import Profile
 from holdfast.profiles.observer import PUBLIC_IMAGE, ObserverSection
 from holdfast.programs import optional
 
+_MAX_LOG_LINES = 20_000  # of each container, for a diagnosis
 _HOST_SETTINGS = ("RestartPolicy", "Memory", "NanoCpus", "CpuQuota")  # `docker update` changes them in place
 
 
@@ -108,6 +111,14 @@ class ComposePlatform(Platform):
         if instance.status in ("running", "paused") and last_end.year > 1:
             since = max(since or last_end, last_end)
         return self.project.logs(instance.id, since=since, tail=tail)
+
+    def logs_between(self, profile: Profile, since: datetime, until: datetime) -> list[InstanceLog]:
+        logs = []
+        for container in self.project.containers():
+            with suppress(DockerError):  # it has been removed, or its logging driver keeps nothing
+                text = self.project.logs(container.id, since=since, until=until, tail=_MAX_LOG_LINES, timestamps=True)
+                logs.append(InstanceLog(container.service, profile.cluster.namespace, text))
+        return logs
 
     def secret(self, namespace: str, place: str) -> str:
         del namespace
