@@ -374,7 +374,8 @@ def _diagnose_platform(world: World) -> None:
             meanwhile = []
         if not isinstance(world.find_incident(Incident), ChangeIncident):  # its steps have named the causes
             for traffic in world.all_traffic:
-                meanwhile += diagnose_outages(world, traffic)
+                found = diagnose_outages(world, traffic)  # the label "Meanwhile" already says when
+                meanwhile += [str(each).removeprefix("at the same time, ") for each in found]
         if not (causes or meanwhile or is_fault_ongoing(world)):
             meanwhile += logged_errors(world.installation)
     except Exception as error:  # a diagnosis must never hide what went wrong before it

@@ -9,7 +9,7 @@ from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.checks.outage_causes import quote_logs
 from holdfast.checks.outage_causes.coincidences import explain_lost_writes, explain_outage, explain_sign_outs
 from holdfast.checks.outage_causes.log_lines import find_notable_lines
-from holdfast.checks.outage_causes.troubles import Trouble, find_troubles
+from holdfast.checks.outage_causes.outages import OutagePeriod, find_outages
 from holdfast.facts.stored_secrets import OutputMasker
 from holdfast.kube import Forbidden
 from holdfast.platforms.instances import InstanceLog
@@ -44,7 +44,7 @@ def said(changes, start, end, status=None, seconds=0.01):
     """The diagnosis of an outage in which every request gets this status, or hangs if it is None."""
     times = [] if status is None else [tenth / 10 for tenth in range(int(10 * start), int(10 * end))]
     failures = [Attempt("page", seq, at, at, at + seconds, "fail", status=status) for seq, at in enumerate(times)]
-    return [found.text for found in explain_outage(Trouble(start, end, failures), history(changes))]
+    return [found.text for found in explain_outage(OutagePeriod(start, end, failures), history(changes))]
 
 
 @pytest.mark.parametrize("status", [0, 503])
@@ -54,7 +54,7 @@ def test_a_missing_pod_is_the_only_cause_of_its_outage(status):
 
 def test_new_pods_that_answer_503_point_to_the_readiness_probe():
     (text,) = said(ROLLING, 9.5, 25, 503)
-    assert "were ready at the same time, but 155 requests got the status 503" in text
+    assert "were ready, but 155 requests got the status 503" in text
     assert "readiness probe" in text
 
 
@@ -67,13 +67,13 @@ def test_other_errors_of_new_pods_do_not_blame_the_probe(start, status):
 @pytest.mark.parametrize("status", [0, 502])
 def test_requests_without_a_response_are_connected_with_the_pod_that_stopped(status):
     (text,) = said(ROLLING, 9.5, 10.5, status)
-    assert text.startswith("a pod of the server was stopped at the same time, with requests in flight: 10 of the 10")
+    assert text.startswith("at the same time, a pod of the server was stopped with requests in flight: 10 of the 10")
 
 
 def test_requests_that_hang_during_a_job_suggest_a_lock():
     job = [(2, MIGRATE, ChangeKind.JOB_STARTED, MIGRATE), (9, MIGRATE, ChangeKind.JOB_FAILED, MIGRATE)]
-    running = "the Job migrate was running at the same time, and failed"
-    assert said(job, 3, 8) == [f"{running}; requests hung, as when a migration locks a table"]
+    running = "at the same time, the Job migrate was running, and failed"
+    assert said(job, 3, 8) == [f"{running}; requests hung, so a migration may have locked a table"]
     assert said(job, 3, 8, 500) == [running]
     assert said(job, 20, 25) == []
 
@@ -95,12 +95,12 @@ def test_a_container_that_keeps_its_name_is_ready_again_after_it_was_recreated()
 
 def test_a_restart_between_two_polls_leaves_no_time_without_a_ready_pod():
     texts = said([(10, WEB, ChangeKind.POD_RESTARTED, "pod old")], 9.5, 10, 0)
-    assert [text.split(",")[0] for text in texts] == ["a pod of the server was stopped at the same time"]
+    assert ["was stopped with requests in flight" in text for text in texts] == [True]
 
 
 @pytest.mark.parametrize(
     ("confirmed_at", "suggestion"),
-    [([9.2, 9.6], "before its commit"), ([1, 5, 9.6], "keeps data in its container"), ([9.6, 40], None)],
+    [([9.2, 9.6], "before it has committed it"), ([1, 5, 9.6], "in its container"), ([9.6, 40], None)],
 )
 def test_lost_writes_are_compared_with_the_stop_of_a_pod(confirmed_at, suggestion):
     causes = explain_lost_writes(confirmed_at, history(ROLLING))
@@ -109,11 +109,13 @@ def test_lost_writes_are_compared_with_the_stop_of_a_pod(confirmed_at, suggestio
 
 def test_lost_writes_are_not_blamed_on_the_application_if_a_store_was_stopped():
     changes = [*ROLLING, (11, DATABASE, ChangeKind.POD_TERMINATING, "pod db-0")]
-    assert explain_lost_writes([9.6], history(changes)) == ["at the same time, the pod db-0 was terminating"]
+    assert explain_lost_writes([9.6], history(changes)) == [
+        "after the first lost write was confirmed, the pod db-0 was terminating"
+    ]
 
 
 def test_a_session_that_ends_long_after_the_rollout_has_no_cause():
-    assert "sessions are kept in the container" in explain_sign_outs([10.2], history(ROLLING))[0]
+    assert "sessions may be kept in the container" in explain_sign_outs([10.2], history(ROLLING))[0]
     assert explain_sign_outs([300], history(ROLLING)) == []
 
 
@@ -126,7 +128,7 @@ def test_failures_and_hangs_are_separate_outages_on_the_runners_clock():
     traffic.leading = "sales"
     traffic.run.to_suite_time = lambda at: at + 1000
     traffic.running_probes = fake(recorded_attempts=lambda: made)
-    hang, failures = find_troubles(traffic, 1025)
+    hang, failures = find_outages(traffic, 1025)
     assert (round(hang.start), round(hang.end), hang.failures) == (1040, 1045, [])
     assert (round(failures.start), round(failures.end), len(failures.failures)) == (1030, 1032, 20)
 

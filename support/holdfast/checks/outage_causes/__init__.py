@@ -1,11 +1,11 @@
 """Says why requests failed or hung, by comparing them with what the pods, the Jobs and the logs show for that time.
 
     history.py       when pods were ready, and what else has happened
-    troubles.py      when requests failed or hung
+    outages.py       when requests failed or hung
     coincidences.py  what the two have in common
     log_lines.py     the log lines that belong to an outage
 
-Only a missing ready pod is a proved cause. Every other sentence says "at the same time".
+Only a missing ready pod is a proved cause. The other sentences state a coincidence, and what it may mean.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ from holdfast.checks.outage_causes import coincidences
 from holdfast.checks.outage_causes.coincidences import Coincidence, Pattern
 from holdfast.checks.outage_causes.history import history_of
 from holdfast.checks.outage_causes.log_lines import Period, find_notable_lines
-from holdfast.checks.outage_causes.troubles import find_troubles
+from holdfast.checks.outage_causes.outages import find_outages
 from holdfast.checks.web import causes as web_causes
 from holdfast.facts.stored_secrets import COLOUR_CODE
 from holdfast.kube import ApiError
@@ -45,16 +45,16 @@ def diagnose_outages(world: World, traffic: Traffic) -> list[Complaint]:
     causes: list[Complaint] = []
     with suppress(*_UNREADABLE):
         history = history_of(world)
-        troubles = find_troubles(traffic, history.began_at)
+        outages = find_outages(traffic, history.began_at)
         explained = set()
-        for trouble in troubles[:_MAX_OUTAGES]:
-            for found in coincidences.explain_outage(trouble, history):
+        for outage in outages[:_MAX_OUTAGES]:
+            for found in coincidences.explain_outage(outage, history):
                 kind = (found.pattern, found.workload) if found.workload else found.text
                 if kind not in explained:
                     explained.add(kind)
                     causes.extend([found.text, *_settings_behind(world.installation, found)])
-            if trouble is troubles[0]:
-                causes.extend(quote_logs(world.installation, [(each.start, each.end) for each in troubles]))
+            if outage is outages[0]:
+                causes.extend(quote_logs(world.installation, [(each.start, each.end) for each in outages]))
     return causes
 
 

@@ -11,7 +11,7 @@ from math import inf
 
 from holdfast.base.english import counted, the
 from holdfast.checks.outage_causes.history import PlatformHistory, ReadyPeriod
-from holdfast.checks.outage_causes.troubles import Trouble
+from holdfast.checks.outage_causes.outages import OutagePeriod
 from holdfast.verdicts.attempts import Attempt
 
 _POLL_S = 1.5  # a change of a pod is seen up to this much later
@@ -41,54 +41,54 @@ class Coincidence:
     workload: str = ""
 
 
-def explain_outage(trouble: Trouble, history: PlatformHistory) -> list[Coincidence]:
+def explain_outage(outage: OutagePeriod, history: PlatformHistory) -> list[Coincidence]:
     """Return what coincides with an outage, the most telling first."""
-    found = list(_jobs_during(trouble, history))
-    unexplained = list(trouble.failures)
+    found = list(_jobs_during(outage, history))
+    unexplained = list(outage.failures)
     for workload in history.workloads:
-        if unready_s := _seconds_without_ready_pod(trouble, history, workload):
+        if unready_s := _seconds_without_ready_pod(outage, history, workload):
             text = f"no pod of {the(workload)} was ready for about {unready_s:.0f} s"
             found.insert(0, Coincidence(text, Pattern.NO_READY_POD, workload))
             unexplained = [failure for failure in unexplained if _had_ready_pod(failure, history, workload)]
 
-    least = max(1.0, _MIN_SHARE * len(trouble.failures))
+    least = max(1.0, _MIN_SHARE * len(outage.failures))
     for workload in history.workloads:
         periods = [period for period in history.ready if period.workload == workload]
         cut_off = [failure for failure in unexplained if any(_cuts_off(period, failure) for period in periods)]
         if len(cut_off) >= least:
             text = (
-                f"a pod of {the(workload)} was stopped at the same time, with requests in flight: "
-                f"{len(cut_off)} of the {counted(len(trouble.failures), 'failed request')} got no response from it"
+                f"at the same time, a pod of {the(workload)} was stopped with requests in flight: {len(cut_off)} of "
+                f"the {counted(len(outage.failures), 'failed request')} got no response, or the status 502 or 504"
             )
             found.append(Coincidence(text, Pattern.STOPPED_IN_FLIGHT, workload))
         cut_off_ids = set(map(id, cut_off))
         others = [failure for failure in unexplained if id(failure) not in cut_off_ids]
         of_new_pods = [failure for failure in others if any(_is_new_and_ready(period, failure) for period in periods)]
         if len(of_new_pods) >= least:
-            found.append(_describe_new_pods(workload, of_new_pods, trouble, periods))
+            found.append(_describe_new_pods(workload, of_new_pods, outage, periods))
 
-    if disturbances := _disturbances_between(trouble.start - _AFTER_STOP_S, trouble.end, history):
+    if disturbances := _disturbances_between(outage.start - _AFTER_STOP_S, outage.end, history):
         found.append(Coincidence(f"at the same time, {disturbances}"))
     return found
 
 
-def _jobs_during(trouble: Trouble, history: PlatformHistory) -> Iterator[Coincidence]:
+def _jobs_during(outage: OutagePeriod, history: PlatformHistory) -> Iterator[Coincidence]:
     for job in history.jobs:
-        if not trouble.overlaps(job.start - _POLL_S, job.end):
+        if not outage.overlaps(job.start - _POLL_S, job.end):
             continue
-        text = f"the {job.name} was running at the same time" + (", and failed" if job.has_failed else "")
-        if all(failure.seconds >= _POLL_S for failure in trouble.failures):
-            text += "; requests hung, as when a migration locks a table"
+        text = f"at the same time, the {job.name} was running" + (", and failed" if job.has_failed else "")
+        if all(failure.seconds >= _POLL_S for failure in outage.failures):
+            text += "; requests hung, so a migration may have locked a table"
         yield Coincidence(text)
 
 
-def _seconds_without_ready_pod(trouble: Trouble, history: PlatformHistory, workload: str) -> float:
+def _seconds_without_ready_pod(outage: OutagePeriod, history: PlatformHistory, workload: str) -> float:
     """Return the longest time without a ready pod that overlaps the outage, or 0 if it is under a second."""
     periods = [period for period in history.ready if period.workload == workload]
     longest = 0.0
     for since in [period.end for period in periods if not history.ready_at(period.end, workload)]:
-        until = min((period.start for period in periods if period.start > since), default=trouble.end)
-        if trouble.overlaps(since - _POLL_S, until):
+        until = min((period.start for period in periods if period.start > since), default=outage.end)
+        if outage.overlaps(since - _POLL_S, until):
             longest = max(longest, until - since)
     return longest if longest >= 1 else 0.0
 
@@ -109,15 +109,15 @@ def _is_new_and_ready(period: ReadyPeriod, failure: Attempt) -> bool:
 
 
 def _describe_new_pods(
-    workload: str, failures: Sequence[Attempt], trouble: Trouble, periods: Sequence[ReadyPeriod]
+    workload: str, failures: Sequence[Attempt], outage: OutagePeriod, periods: Sequence[ReadyPeriod]
 ) -> Coincidence:
     """Describe failures while new pods were ready. Only those that began with such a pod point to its probe."""
     [(status, count)] = Counter(failure.status for failure in failures).most_common(1)
     response = f"the status {status}" if status else "no response"
-    text = f"new pods of {the(workload)} were ready at the same time, but {counted(count, 'request')} got {response}"
-    began_with_pod = any(abs(trouble.start - period.start) <= _AFTER_STOP_S for period in periods)
+    text = f"at the same time, new pods of {the(workload)} were ready, but {counted(count, 'request')} got {response}"
+    began_with_pod = any(abs(outage.start - period.start) <= _AFTER_STOP_S for period in periods)
     if status in _STARTING and began_with_pod:
-        text += ", as when a readiness probe passes before the application can serve"
+        text += ", so the readiness probe may pass before the application can serve"
         return Coincidence(text, Pattern.READY_TOO_EARLY, workload)
     return Coincidence(text, workload=workload)
 
@@ -130,7 +130,7 @@ def _disturbances_between(start: float, end: float, history: PlatformHistory) ->
 def explain_lost_writes(confirmed_at: Sequence[float], history: PlatformHistory) -> list[str]:
     """Return what coincides with the loss of the writes that were confirmed at these times."""
     if disturbances := _disturbances_between(min(confirmed_at), inf, history):
-        return [f"at the same time, {disturbances}"]
+        return [f"after the first lost write was confirmed, {disturbances}"]
     for workload in history.workloads:
         stops = [period for period in history.ready if period.workload == workload and period.was_stopped]
         if not stops:
@@ -138,13 +138,13 @@ def explain_lost_writes(confirmed_at: Sequence[float], history: PlatformHistory)
         windows = [(stop.end - _POLL_S - _UNCOMMITTED_S, max(stop.end + _AFTER_STOP_S, stop.gone_at)) for stop in stops]
         if all(any(start <= moment <= end for start, end in windows) for moment in confirmed_at):
             return [
-                f"a pod of {the(workload)} stopped at the same time as the lost writes were confirmed, as when an "
-                "application confirms a write before its commit"
+                f"the lost writes were confirmed at the same time as a pod of {the(workload)} stopped, so the "
+                "application may confirm a write before it has committed it"
             ]
         if max(confirmed_at) <= max(end for _, end in windows):
             return [
-                f"every lost write was confirmed before the last old pod of {the(workload)} stopped, as when an "
-                "application keeps data in its container"
+                f"every lost write was confirmed before the last old pod of {the(workload)} stopped, so the "
+                "application may keep data in memory or in its container"
             ]
     return []
 
@@ -159,7 +159,7 @@ def explain_sign_outs(signed_out_at: Sequence[float], history: PlatformHistory) 
                 period.end - _POLL_S <= moment <= max(period.end, period.gone_at) + 2 * _AFTER_STOP_S
             ):
                 return [
-                    f"pods of {the(period.workload)} were replaced at the same time, as when sessions are kept in the "
-                    "container, or signed with a key that each pod generates"
+                    f"at the same time, a pod of {the(period.workload)} started or stopped, so sessions may be kept in "
+                    "the container, or signed with a key that each pod generates"
                 ]
     return []

@@ -39,7 +39,7 @@ class JobRun:
 
 @dataclass(frozen=True, slots=True)
 class Disturbance:
-    """A pod that does not serve the website, or a node, has stopped working."""
+    """A node, or a pod other than the website's, went down."""
 
     at: float
     description: str
@@ -93,7 +93,7 @@ def history_of(world: World) -> PlatformHistory:
             end = hit_at.pop(pod.name, inf)
             ready.append(ReadyPeriod(workload, -inf, end, was_stopped=end < inf))
         ready.extend(_ready_since(world, workload, began_at))
-    disturbances = [Disturbance(at, f"the fault hit {name}") for name, at in hit_at.items()]
+    disturbances = [Disturbance(at, f"holdfast's fault hit {name}") for name, at in hit_at.items()]
     return PlatformHistory(began_at, ready, disturbances=disturbances)
 
 

@@ -12,7 +12,7 @@ from holdfast.verdicts.interruptions import find_interruptions
 
 
 @dataclass(frozen=True, slots=True)
-class Trouble:
+class OutagePeriod:
     """One outage, however short."""
 
     start: float
@@ -27,7 +27,7 @@ class Trouble:
         return self.start <= end and start <= self.end
 
 
-def find_troubles(traffic: Traffic, since: float) -> list[Trouble]:
+def find_outages(traffic: Traffic, since: float) -> list[OutagePeriod]:
     """Return the outages since a moment, the longest first. This fetches nothing from the observer."""
     offset = traffic.run.to_suite_time(0.0)
     probes = traffic.judged_probes
@@ -38,11 +38,13 @@ def find_troubles(traffic: Traffic, since: float) -> list[Trouble]:
         for probe in probes
     }
     failed = [attempt for attempt in attempts if not attempt.ok]
-    troubles = []
+    outages = []
     for interruption in find_interruptions(gaps):
         failures = [attempt for attempt in failed if interruption.start <= attempt.start < interruption.end]
         end = min(interruption.end, max(attempt.end for attempt in attempts))
-        troubles.append(
-            Trouble(interruption.start + offset, end + offset, [failure.shifted_by(offset) for failure in failures])
+        outages.append(
+            OutagePeriod(
+                interruption.start + offset, end + offset, [failure.shifted_by(offset) for failure in failures]
+            )
         )
-    return sorted(troubles, key=lambda trouble: -trouble.seconds)
+    return sorted(outages, key=lambda outage: -outage.seconds)
