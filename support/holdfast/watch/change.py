@@ -6,7 +6,7 @@ no intent for it, reverts nothing, and does not expect the platform to be as bef
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Protocol, cast
 
@@ -23,6 +23,7 @@ from holdfast.facts.caveats import attach_caveat
 from holdfast.facts.change_summary import attach_change_summary
 from holdfast.faults.base import Fault, Injection, Marker, NothingToRevert
 from holdfast.journeys.data_loss_window import UnknownChange
+from holdfast.platforms.instances import Pod
 from holdfast.scenario.incident import WorkloadIncident
 from holdfast.scenario.judging.blame import record_causes
 from holdfast.scenario.traffic import streams
@@ -152,9 +153,7 @@ def measure_change(world: World, change: WatchedChange, settle_timeout_s: float)
             attach_change_summary(log.summary())
             rotated = baseline.adopt_changes()
 
-    workloads = website_workloads(world)
-    names = {name: workload for workload in workloads for name in system.profile.entry(workload).names}
-    world.things.put(history_from(log, {workload: ready_pods[workload] for workload in workloads}, names))
+    world.things.put(_history_of(world, log, ready_pods))
     if traffic := world.find_traffic():
         incident = ChangeIncident(world, traffic, None, missing="missing after the change")
         proof = " ".join(log.summary())
@@ -174,6 +173,16 @@ def measure_change(world: World, change: WatchedChange, settle_timeout_s: float)
     )
     world.things.put(result)
     return result
+
+
+def _history_of(world: World, log: ChangeLog, ready_before: Mapping[str, Sequence[Pod]]) -> PlatformHistory:
+    profile = world.installation.profile
+    of_website = {workload: ready_before[workload] for workload in website_workloads(world)}
+    workload_by_owner = {}
+    for workload in of_website:
+        for name in profile.entry(workload).names:
+            workload_by_owner[profile.namespace_of(workload), name] = workload
+    return history_from(log, of_website, workload_by_owner)
 
 
 def _quote_failed_jobs(world: World) -> list[str]:

@@ -6,6 +6,7 @@ from unittest.mock import MagicMock
 import pytest
 
 from holdfast.base.waiting import SYSTEM_CLOCK
+from holdfast.checks.outage_causes import history as pod_history
 from holdfast.checks.outage_causes import quote_logs
 from holdfast.checks.outage_causes.coincidences import explain_lost_writes, explain_outage, explain_sign_outs
 from holdfast.checks.outage_causes.log_lines import find_notable_lines
@@ -36,8 +37,8 @@ RECREATE = [
 def history(changes):
     log = ChangeLog(0.0)
     for at, group, kind, target in changes:
-        log.add(group, LoggedChange(at, "shop", Change(kind, target)))
-    return history_from(log, {"server": [fake(name="old")]}, {"web": "server"})
+        log.add(group, LoggedChange(at, "shop", Change(kind, target), group.split()[1]))
+    return history_from(log, {"server": [fake(name="old")]}, {("shop", "web"): "server"})
 
 
 def said(changes, start, end, status=None, seconds=0.01):
@@ -52,9 +53,10 @@ def test_a_missing_pod_is_the_only_cause_of_its_outage(status):
     assert said(RECREATE, 9.5, 18.5, status) == ["no pod of the server was ready for about 8 s"]
 
 
-def test_new_pods_that_answer_503_point_to_the_readiness_probe():
-    (text,) = said(ROLLING, 9.5, 25, 503)
-    assert "were ready, but 155 requests got the status 503" in text
+@pytest.mark.parametrize("status", [502, 503])
+def test_new_pods_that_keep_failing_point_to_the_readiness_probe(status):
+    (text,) = said(ROLLING, 9.5, 17.5, status)
+    assert f"were ready, but 80 requests got the status {status}" in text
     assert "readiness probe" in text
 
 
@@ -64,7 +66,7 @@ def test_other_errors_of_new_pods_do_not_blame_the_probe(start, status):
     assert text.endswith(f"50 requests got the status {status}")
 
 
-@pytest.mark.parametrize("status", [0, 502])
+@pytest.mark.parametrize("status", [0, 502, 503])
 def test_requests_without_a_response_are_connected_with_the_pod_that_stopped(status):
     (text,) = said(ROLLING, 9.5, 10.5, status)
     assert text.startswith("at the same time, a pod of the server was stopped with requests in flight: 10 of the 10")
@@ -107,11 +109,40 @@ def test_lost_writes_are_compared_with_the_stop_of_a_pod(confirmed_at, suggestio
     assert [cause.endswith(suggestion) for cause in causes] == ([True] if suggestion else [])
 
 
-def test_lost_writes_are_not_blamed_on_the_application_if_a_store_was_stopped():
-    changes = [*ROLLING, (11, DATABASE, ChangeKind.POD_TERMINATING, "pod db-0")]
-    assert explain_lost_writes([9.6], history(changes)) == [
-        "after the first lost write was confirmed, the pod db-0 was terminating"
+@pytest.mark.parametrize(("at", "named"), [(11, ["at the same time, the pod db-0 was terminating"]), (3000, [])])
+def test_another_pod_that_stopped_is_named_after_the_websites_own(at, named):
+    first, *others = explain_lost_writes(
+        [9.6], history([*ROLLING, (at, DATABASE, ChangeKind.POD_TERMINATING, "pod db-0")])
+    )
+    assert ("committed" in first, others) == (True, named)
+
+
+def test_the_website_and_a_job_are_found_among_many_changed_workloads():
+    many = [(1, f"Deployment other{number}", ChangeKind.WORKLOAD_UPDATED, "other") for number in range(8)]
+    job = [(12, MIGRATE, ChangeKind.JOB_STARTED, MIGRATE), (13, MIGRATE, ChangeKind.POD_GONE, "pod migrate-x")]
+    assert said([*many, *RECREATE, *job], 9.5, 18.5, 0) == [
+        "no pod of the server was ready for about 8 s",
+        "at the same time, the Job migrate was running",
     ]
+
+
+def test_an_evicted_pod_is_no_longer_ready():
+    assert said([(10, WEB, ChangeKind.POD_FINISHED, "pod old")], 10, 30, 0) == [
+        "no pod of the server was ready for about 20 s"
+    ]
+
+
+@pytest.mark.parametrize(("ready_since_now", "was_stopped"), [("1970-01-01T00:00:00Z", False), ("", True)])
+def test_a_pod_that_stayed_ready_during_a_fault_was_not_stopped(monkeypatch, ready_since_now, was_stopped):
+    before = fake(name="old", life="1", ready_since="1970-01-01T00:00:00Z")
+    world = MagicMock(subject="")
+    world.things.find.return_value = None
+    world.installation.profile = fake(stores={}, workloads=["server"], web={"shop": fake(workloads=["server"])})
+    world.installation.platform.timestamp = lambda: 1e9
+    world.installation.parts.ready_pods.return_value = [fake(life="1", ready_since=ready_since_now)]
+    world.find_incident.return_value = fake(ready_pods_before={"server": [before]})
+    monkeypatch.setattr(pod_history, "find_injector", lambda _: fake(injected=[fake(hit=[before], started_at=5.0)]))
+    assert [period.was_stopped for period in pod_history.history_of(world).ready] == [was_stopped]
 
 
 def test_a_session_that_ends_long_after_the_rollout_has_no_cause():

@@ -36,7 +36,7 @@ _MAX_OUTAGES = 3
 _MAX_LOG_LINES = 3
 _MAX_LINE_LENGTH = 240
 _LOG_MARGIN_S = 1.0  # for clocks that differ, and for a line that precedes the first failed request
-_LOG_BASELINE_S = 30.0  # before and after an outage, to show which lines are usual
+_LOG_BASELINE_S = 20.0  # before and after an outage, to show which lines are usual
 _UNREADABLE = (ApiError, Skipped, Unknown)  # a diagnosis must not hide the failure that it is about
 
 

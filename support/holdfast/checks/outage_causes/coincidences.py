@@ -15,11 +15,13 @@ from holdfast.checks.outage_causes.outages import OutagePeriod
 from holdfast.verdicts.attempts import Attempt
 
 _POLL_S = 1.5  # a change of a pod is seen up to this much later
-_AFTER_STOP_S = 5.0  # until every proxy has dropped a pod, or clients have noticed a lost dependency
+_PROXY_UPDATE_S = 2.0  # until every proxy has dropped a pod
+_AFTER_STOP_S = 5.0  # until clients have noticed a lost pod or dependency
 _UNCOMMITTED_S = 2.0  # how long before a pod stops its confirmed writes may still be in memory
 _MIN_SHARE = 0.3  # of an outage's failures; a coincidence with fewer explains too little
-_NO_BACKEND = (0, HTTPStatus.BAD_GATEWAY, HTTPStatus.GATEWAY_TIMEOUT)  # 0: no response at all
-_STARTING = (*_NO_BACKEND, HTTPStatus.SERVICE_UNAVAILABLE)
+_MOST = 0.8
+# What a client gets from a pod that is starting or stopping, directly or through a proxy. 0 is no response at all.
+_NO_BACKEND = (0, HTTPStatus.BAD_GATEWAY, HTTPStatus.SERVICE_UNAVAILABLE, HTTPStatus.GATEWAY_TIMEOUT)
 _MAX_DISTURBANCES = 3
 
 
@@ -51,25 +53,34 @@ def explain_outage(outage: OutagePeriod, history: PlatformHistory) -> list[Coinc
             found.insert(0, Coincidence(text, Pattern.NO_READY_POD, workload))
             unexplained = [failure for failure in unexplained if _had_ready_pod(failure, history, workload)]
 
-    least = max(1.0, _MIN_SHARE * len(outage.failures))
-    for workload in history.workloads:
-        periods = [period for period in history.ready if period.workload == workload]
-        cut_off = [failure for failure in unexplained if any(_cuts_off(period, failure) for period in periods)]
-        if len(cut_off) >= least:
-            text = (
-                f"at the same time, a pod of {the(workload)} was stopped with requests in flight: {len(cut_off)} of "
-                f"the {counted(len(outage.failures), 'failed request')} got no response, or the status 502 or 504"
-            )
-            found.append(Coincidence(text, Pattern.STOPPED_IN_FLIGHT, workload))
-        cut_off_ids = set(map(id, cut_off))
-        others = [failure for failure in unexplained if id(failure) not in cut_off_ids]
-        of_new_pods = [failure for failure in others if any(_is_new_and_ready(period, failure) for period in periods)]
-        if len(of_new_pods) >= least:
-            found.append(_describe_new_pods(workload, of_new_pods, outage, periods))
+    if len(unexplained) >= max(1.0, _MIN_SHARE * len(outage.failures)):
+        for workload in history.workloads:
+            periods = [period for period in history.ready if period.workload == workload]
+            found.extend(_explain_by_rollout(workload, periods, unexplained, outage))
 
     if disturbances := _disturbances_between(outage.start - _AFTER_STOP_S, outage.end, history):
         found.append(Coincidence(f"at the same time, {disturbances}"))
     return found
+
+
+def _explain_by_rollout(
+    workload: str, periods: Sequence[ReadyPeriod], failures: Sequence[Attempt], outage: OutagePeriod
+) -> Iterator[Coincidence]:
+    """Compare failures with the pods that stopped, and with those that became ready.
+
+    A rolling update does both at the same moment. Failures that end soon after it point to the pod that stopped, and
+    longer ones to the new pod.
+    """
+    cut_off = [failure for failure in failures if any(_cuts_off(period, failure) for period in periods)]
+    of_new_pods = [failure for failure in failures if any(_is_new_and_ready(period, failure) for period in periods)]
+    if len(cut_off) >= _MOST * len(failures):
+        text = (
+            f"at the same time, a pod of {the(workload)} was stopped with requests in flight: {len(cut_off)} of the "
+            f"{counted(len(outage.failures), 'failed request')} came as it stopped"
+        )
+        yield Coincidence(text, Pattern.STOPPED_IN_FLIGHT, workload)
+    elif len(of_new_pods) >= _MIN_SHARE * len(failures):
+        yield _describe_new_pods(workload, of_new_pods, outage, periods)
 
 
 def _jobs_during(outage: OutagePeriod, history: PlatformHistory) -> Iterator[Coincidence]:
@@ -99,9 +110,11 @@ def _had_ready_pod(failure: Attempt, history: PlatformHistory, workload: str) ->
 
 
 def _cuts_off(period: ReadyPeriod, failure: Attempt) -> bool:
+    """Return whether a request failed just when a pod was told to stop, or when it exited after a delay."""
     if not period.was_stopped or failure.status not in _NO_BACKEND:
         return False
-    return period.end - _POLL_S <= failure.end and failure.start <= max(period.end + _AFTER_STOP_S, period.gone_at)
+    moments = (period.end, period.gone_at)
+    return any(moment - _POLL_S <= failure.end and failure.start <= moment + _PROXY_UPDATE_S for moment in moments)
 
 
 def _is_new_and_ready(period: ReadyPeriod, failure: Attempt) -> bool:
@@ -116,7 +129,7 @@ def _describe_new_pods(
     response = f"the status {status}" if status else "no response"
     text = f"at the same time, new pods of {the(workload)} were ready, but {counted(count, 'request')} got {response}"
     began_with_pod = any(abs(outage.start - period.start) <= _AFTER_STOP_S for period in periods)
-    if status in _STARTING and began_with_pod:
+    if status in _NO_BACKEND and began_with_pod:
         text += ", so the readiness probe may pass before the application can serve"
         return Coincidence(text, Pattern.READY_TOO_EARLY, workload)
     return Coincidence(text, workload=workload)
@@ -129,8 +142,13 @@ def _disturbances_between(start: float, end: float, history: PlatformHistory) ->
 
 def explain_lost_writes(confirmed_at: Sequence[float], history: PlatformHistory) -> list[str]:
     """Return what coincides with the loss of the writes that were confirmed at these times."""
-    if disturbances := _disturbances_between(min(confirmed_at), inf, history):
-        return [f"after the first lost write was confirmed, {disturbances}"]
+    causes = _explain_loss_by_website(confirmed_at, history)
+    if disturbances := _disturbances_between(min(confirmed_at), max(confirmed_at) + _AFTER_STOP_S, history):
+        causes.append(f"at the same time, {disturbances}")
+    return causes
+
+
+def _explain_loss_by_website(confirmed_at: Sequence[float], history: PlatformHistory) -> list[str]:
     for workload in history.workloads:
         stops = [period for period in history.ready if period.workload == workload and period.was_stopped]
         if not stops:

@@ -8,6 +8,7 @@ from datetime import datetime
 from math import inf
 
 from holdfast.base.waiting import SYSTEM_CLOCK
+from holdfast.platforms.instances import Pod
 from holdfast.scenario.incident import Incident
 from holdfast.scenario.injection.injector import find_injector
 from holdfast.scenario.world import World
@@ -67,7 +68,7 @@ def website_workloads(world: World) -> Sequence[str]:
     profile = world.installation.profile
     if world.subject in profile.stores:
         return ()
-    return list(dict.fromkeys(name for site in profile.web.values() for name in site.workloads))
+    return [name for name in profile.workloads if any(name in site.workloads for site in profile.web.values())]
 
 
 def history_of(world: World) -> PlatformHistory:
@@ -89,18 +90,21 @@ def history_of(world: World) -> PlatformHistory:
         before = incident.ready_pods_before.get(workload) if incident else None
         if before is None:  # nothing is known about the earlier pods, so one of them may have been ready throughout
             ready.append(ReadyPeriod(workload, -inf))
+        current = world.installation.parts.ready_pods(workload)
+        unharmed = {(pod.life, pod.ready_since) for pod in current}
         for pod in before or ():
             end = hit_at.pop(pod.name, inf)
+            if (pod.life, pod.ready_since) in unharmed:  # a fault lists every pod that it might make restart
+                end = inf
             ready.append(ReadyPeriod(workload, -inf, end, was_stopped=end < inf))
-        ready.extend(_ready_since(world, workload, began_at))
+        ready.extend(_ready_since(world, workload, current, began_at))
     disturbances = [Disturbance(at, f"holdfast's fault hit {name}") for name, at in hit_at.items()]
     return PlatformHistory(began_at, ready, disturbances=disturbances)
 
 
-def _ready_since(world: World, workload: str, began_at: float) -> Iterator[ReadyPeriod]:
+def _ready_since(world: World, workload: str, pods: Sequence[Pod], began_at: float) -> Iterator[ReadyPeriod]:
     """Yield a period for each pod that has become ready after `began_at`, and still is."""
-    system = world.installation
-    offset = SYSTEM_CLOCK.now() - system.platform.timestamp()
-    for pod in system.parts.ready_pods(workload):
+    offset = SYSTEM_CLOCK.now() - world.installation.platform.timestamp()
+    for pod in pods:
         if pod.ready_since and (start := datetime.fromisoformat(pod.ready_since).timestamp() + offset) > began_at:
             yield ReadyPeriod(workload, start)

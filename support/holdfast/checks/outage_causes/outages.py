@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
+from bisect import bisect_left
 from collections.abc import Sequence
 from dataclasses import dataclass
 
 from holdfast.scenario.traffic import Traffic
-from holdfast.verdicts.attempts import Attempt
+from holdfast.verdicts.attempts import Attempt, start_time
 from holdfast.verdicts.gaps import find_success_gaps
 from holdfast.verdicts.interruptions import find_interruptions
 
@@ -37,11 +38,12 @@ def find_outages(traffic: Traffic, since: float) -> list[OutagePeriod]:
         probe: find_success_gaps([each for each in attempts if each.probe == probe], since - offset, only_notable=True)
         for probe in probes
     }
-    failed = [attempt for attempt in attempts if not attempt.ok]
+    failed = sorted((attempt for attempt in attempts if not attempt.ok), key=start_time)
+    last_end = max((attempt.end for attempt in attempts), default=since)
     outages = []
     for interruption in find_interruptions(gaps):
-        failures = [attempt for attempt in failed if interruption.start <= attempt.start < interruption.end]
-        end = min(interruption.end, max(attempt.end for attempt in attempts))
+        first, last = (bisect_left(failed, moment, key=start_time) for moment in (interruption.start, interruption.end))
+        failures, end = failed[first:last], min(interruption.end, last_end)
         outages.append(
             OutagePeriod(
                 interruption.start + offset, end + offset, [failure.shifted_by(offset) for failure in failures]

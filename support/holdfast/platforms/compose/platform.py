@@ -37,7 +37,6 @@ from holdfast.profiles import Profile
 from holdfast.profiles.observer import PUBLIC_IMAGE, ObserverSection
 from holdfast.programs import optional
 
-_MAX_LOG_LINES = 20_000  # of each container, for a diagnosis
 _HOST_SETTINGS = ("RestartPolicy", "Memory", "NanoCpus", "CpuQuota")  # `docker update` changes them in place
 
 
@@ -116,7 +115,7 @@ class ComposePlatform(Platform):
         logs = []
         for container in self.project.containers():
             with suppress(DockerError):  # it has been removed, or its logging driver keeps nothing
-                text = self.project.logs(container.id, since=since, until=until, tail=_MAX_LOG_LINES, timestamps=True)
+                text = self.project.logs(container.id, since=since, until=until, timestamps=True)
                 logs.append(InstanceLog(container.service, profile.cluster.namespace, text))
         return logs
 

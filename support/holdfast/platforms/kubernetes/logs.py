@@ -14,7 +14,7 @@ from holdfast.platforms.instances import InstanceLog
 from holdfast.profiles import Profile
 
 _MAX_CONTAINERS = 60
-_MAX_BYTES = 2_000_000  # of each log
+_MAX_BYTES = 8_000_000  # of each log, from its start: over a minute of a thousand lines a second
 _READING_S = 5.0
 _CONCURRENT_REQUESTS = 8
 

@@ -20,42 +20,45 @@ _JOB_ENDS = (ChangeKind.JOB_COMPLETED, ChangeKind.JOB_FAILED, ChangeKind.JOB_GON
 
 
 def history_from(
-    log: ChangeLog, ready_before: Mapping[str, Sequence[Pod]], workload_by_name: Mapping[str, str]
+    log: ChangeLog, ready_before: Mapping[str, Sequence[Pod]], workload_by_owner: Mapping[tuple[str, str], str]
 ) -> PlatformHistory:
     """Return the history of a recording.
 
-    `ready_before` has the pods of the website's workloads, and `workload_by_name` maps their names on the platform to
-    those in the profile.
+    `ready_before` has the pods of the website's workloads. `workload_by_owner` maps their namespaces and names on the
+    platform to their names in the profile.
     """
-    ready: list[ReadyPeriod] = []
-    jobs: list[JobRun] = []
-    disturbances = []
     changes_by_workload: dict[str, list[LoggedChange]] = {workload: [] for workload in ready_before}
-    for group in log.groups.values():
-        kind, _, name = group.name.partition(" ")
-        if kind == "Job":
-            jobs += _job_runs(group.stored)
-        elif name in workload_by_name:
-            changes_by_workload[workload_by_name[name]] += group.stored
-            if group.counts.total() > len(group.stored):  # a ready pod may be among the changes that were left out
-                ready.append(ReadyPeriod(workload_by_name[name], -inf))
-        elif group.name != UNRELATED:
-            first_by_target = {each.change.target: each for each in reversed(group.stored) if each.change.kind in _DOWN}
-            for at, _, change in first_by_target.values():
-                disturbances.append(Disturbance(at, f"the {change.target} was {change.kind.verb}"))
+    others = []
+    for logged in log.stored(with_unrelated=False):
+        workload = workload_by_owner.get((logged.namespace, logged.owner))
+        (changes_by_workload[workload] if workload else others).append(logged)
+
+    ready: list[ReadyPeriod] = []
+    is_incomplete = any(
+        group.counts.total() > len(group.stored) for group in log.groups.values() if group.name != UNRELATED
+    )
     for workload, changes in changes_by_workload.items():
-        ready += _ready_periods(workload, ready_before[workload], sorted(changes, key=lambda logged: logged.at))
-    return PlatformHistory(log.origin, ready, jobs, sorted(disturbances, key=lambda each: each.at))
+        ready += _ready_periods(workload, ready_before[workload], changes)
+        if is_incomplete:  # a pod may have become ready in a change that was left out
+            ready.append(ReadyPeriod(workload, -inf))
+
+    jobs = _job_runs(others)
+    job_names = {logged.owner for logged in others if logged.change.kind.noun == "Job"}
+    disturbances: dict[str, Disturbance] = {}
+    for at, _, change, owner in others:
+        if change.kind in _DOWN and owner not in job_names:
+            disturbances.setdefault(change.target, Disturbance(at, f"the {change.target} was {change.kind.verb}"))
+    return PlatformHistory(log.origin, ready, jobs, list(disturbances.values()))
 
 
 def _ready_periods(workload: str, before: Sequence[Pod], changes: Sequence[LoggedChange]) -> list[ReadyPeriod]:
     latest = {pod.name: ReadyPeriod(workload, -inf) for pod in before}
     periods = list(latest.values())
-    for at, _, change in changes:
+    for at, _, change, _ in changes:
         name = change.target.partition(" ")[2]
         period = latest.get(name)
         is_ready = period is not None and period.end == inf
-        if period and is_ready and change.kind in _DOWN:
+        if period and is_ready and change.kind in (*_DOWN, ChangeKind.POD_FINISHED):
             period.end, period.was_stopped = at, change.kind in (*_STOPPED, *_RESTARTED)
         if period and change.kind in _GONE:
             period.gone_at = at
@@ -68,9 +71,11 @@ def _ready_periods(workload: str, before: Sequence[Pod], changes: Sequence[Logge
 
 def _job_runs(changes: Sequence[LoggedChange]) -> list[JobRun]:
     runs: list[JobRun] = []
-    for at, _, change in changes:
+    running: dict[str, JobRun] = {}
+    for at, _, change, _ in changes:
         if change.kind is ChangeKind.JOB_STARTED:
-            runs.append(JobRun(change.target, at))
-        elif change.kind in _JOB_ENDS and runs and runs[-1].end == inf:
-            runs[-1].end, runs[-1].has_failed = at, change.kind is ChangeKind.JOB_FAILED
+            running[change.target] = JobRun(change.target, at)
+            runs.append(running[change.target])
+        elif change.kind in _JOB_ENDS and (run := running.pop(change.target, None)):
+            run.end, run.has_failed = at, change.kind is ChangeKind.JOB_FAILED
     return runs

@@ -73,7 +73,8 @@ class InstanceRecorder(Recorder):
                 spot.error = error
             for name, state in states.items():
                 for change in _changes(self._states[name], state):
-                    self.log.add(f"Service {state.name}", LoggedChange(began, self._reader.namespace, change))
+                    logged = LoggedChange(began, self._reader.namespace, change, state.name)
+                    self.log.add(f"Service {state.name}", logged)
                     self._changed_at = began
             self._states, self._error, self._polled_at = states, error, began
 

@@ -36,6 +36,7 @@ class LoggedChange(NamedTuple):
     at: float
     namespace: str
     change: Change
+    owner: str = ""  # the name of the workload, Job or Compose service; empty for a node
 
 
 @dataclass(slots=True)

@@ -228,7 +228,7 @@ class ChangeRecorder(Recorder):
             for owner, change in tracker.update(began, workloads, pods):
                 is_related = tracker.is_related(owner, self._edited_until)
                 group = self._name_of(owner, namespace) if is_related else UNRELATED
-                self.log.add(group, LoggedChange(seen_at, namespace, change))
+                self.log.add(group, LoggedChange(seen_at, namespace, change, owner.name))
                 if is_related and change.kind is ChangeKind.JOB_FAILED:
                     self._failed_jobs.append(str(change))
         return len(pods) + len(workloads)

@@ -63,7 +63,7 @@ def attach_changes(log: ChangeLog) -> None:
 def with_changes(timeline: FaultTimeline, log: ChangeLog, origin: float) -> FaultTimeline:
     """Return the timeline with a recording's marks and changes. `origin` is its time 0, on the runner's clock."""
     added = list(log.marks)
-    for at, _, change in _highlights(log):
+    for at, _, change, _ in _highlights(log):
         added.append(TimelineEvent(at, "other", f"{change.kind.noun} {change.kind.verb}", str(change)))
     events = [*timeline.events, *(replace(event, at=round(event.at - origin, 3)) for event in added)]
     notes = [*timeline.notes, *log.no_change_notes(), *log.caveats()]
