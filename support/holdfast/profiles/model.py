@@ -213,7 +213,7 @@ class Profile(_Stores):
     """your own programs as traffic, each under a name of your choice, for `holdfast watch` and for `Given the client
     "checkout" is run again and again`"""
     watch: WatchLimits = Field(WatchLimits(), repr=False)
-    """the limits of `holdfast watch`"""
+    """the limits of `holdfast watch`, and the stores that it writes to"""
     jobs: int = Field(default=2, ge=1)
     """how many scenarios may run at the same time. Scenarios with faults overlap only if their profiles have
     `shares_nothing`"""
@@ -312,6 +312,13 @@ class Profile(_Stores):
         if unknown := [name for name in self.allow.data_loss if name not in known]:
             names = ", ".join(known) or "none"
             raise ValueError(f"allow.data_loss: no store or workload is named {unknown[0]}; the profile has {names}")
+        return self
+
+    @model_validator(mode="after")
+    def _validate_watched_stores(self) -> Profile:
+        if unknown := [name for name in self.watch.write_to or () if name not in self.stores]:
+            names = ", ".join(self.stores) or "none"
+            raise ValueError(f"watch.write_to: no store is named {unknown[0]}; the profile has {names}")
         return self
 
     @property

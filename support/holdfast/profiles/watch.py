@@ -64,7 +64,7 @@ _FailureLimit = Annotated[str, BeforeValidator(validate_failure_limit), _TEXT_OR
 
 
 class WatchLimits(Section):
-    """The limits of `holdfast watch`. Each has a flag of the same name, which overrides it."""
+    """The limits of `holdfast watch`, and the stores that it writes to. A flag of the same name overrides a limit."""
 
     max_downtime: _Duration = ""
     """the longest outage allowed, such as 0s. The default is 2s, or no limit if `max_failed` is set"""
@@ -74,6 +74,9 @@ class WatchLimits(Section):
     """the time within which 95 % of the requests must be answered, such as 500ms"""
     settle_timeout: _PositiveDuration = "10m"
     """how long to wait for rollouts and Jobs after the command has ended, also in a scenario"""
+    write_to: list[str] | None = None
+    """the stores that a watch writes test data to directly, by name. By default none, or all if the profile has no
+    website"""
 
     def with_defaults(self) -> WatchLimits:
         """Return the limits that apply. A team that allows some downtime or failures gets no default for the other."""

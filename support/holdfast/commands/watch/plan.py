@@ -11,6 +11,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from pathlib import Path
 
+from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.files import write_atomically
 from holdfast.profiles import Profile
 from holdfast.profiles.watch import NO_SERVICE_REASON, WatchLimits
@@ -66,9 +67,24 @@ def _traffic_of(profile: Profile) -> Iterator[tuple[str, TrafficKind, bool]]:
             yield name, JOURNEY, site.has_write
     for name, client in profile.clients.items():
         yield name, CLIENT, bool(client.confirmed_by)
-    for name in profile.stores_under_test:
+    for name in _stores_to_write_to(profile):
         if not _why_no_writes(profile, name):
             yield name, WRITES, True
+
+
+def _stores_to_write_to(profile: Profile) -> list[str]:
+    """Return the stores that the profile opts in. Without a website, direct writes are what its customers send."""
+    if profile.watch.write_to is None:
+        return [] if profile.web else list(profile.stores)
+    return [name for name in profile.stores if name in profile.watch.write_to]
+
+
+def require_writable_stores(profile: Profile) -> None:
+    """Raise Refusal if `watch.write_to` names a store that a watch cannot write to."""
+    for name in profile.watch.write_to or ():
+        if reason := _why_no_writes(profile, name):
+            problem = f'A watch cannot write to the store "{name}": {reason}.'
+            raise Refusal(problem, "Change that, or remove the store from `watch.write_to`.", ExitCode.USAGE)
 
 
 def _why_no_writes(profile: Profile, name: str) -> str:
@@ -80,10 +96,14 @@ def _why_no_writes(profile: Profile, name: str) -> str:
 
 
 def describe_omissions(profile: Profile) -> Iterator[str]:
-    """Yield a sentence for each store in the profile that a watch does not measure."""
-    for name in profile.stores_under_test:
+    """Yield sentences that name every store in the profile that a watch does not write to."""
+    chosen = _stores_to_write_to(profile)
+    for name in chosen:
         if reason := _why_no_writes(profile, name):
             yield f'The store "{name}" is not measured: {reason}.'
+    if others := [f'"{name}"' for name in profile.stores if name not in chosen]:
+        stores = f"the store {others[0]}" if len(others) == 1 else f"the stores {', '.join(others)}"
+        yield f"holdfast did not write directly to {stores}. To measure a store itself, list it in `watch.write_to`."
 
 
 def feature_text(traffic: WatchedTraffic, limits: WatchLimits) -> str:

@@ -121,6 +121,7 @@ class Watch:
             )
         for name, profile in self._profiles.items():
             self._limits[name] = profile.watch.model_copy(update=request.limits).with_defaults()
+            plan.require_writable_stores(profile)
             if not plan.plan_traffic({name: profile}):
                 remedy = " ".join(["Add a website, a store or a client.", *plan.describe_omissions(profile)])
                 raise Refusal(f"The profile {name} has no traffic to measure.", remedy, ExitCode.USAGE)

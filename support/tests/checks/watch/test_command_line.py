@@ -13,8 +13,8 @@ import yaml
 from pydantic import ValidationError
 
 from holdfast import cli
-from holdfast.base.errors import ExitCode
-from holdfast.commands.watch.plan import describe_omissions, plan_traffic
+from holdfast.base.errors import ExitCode, Refusal
+from holdfast.commands.watch.plan import WRITES, describe_omissions, plan_traffic, require_writable_stores
 from holdfast.commands.watch.run import Watch, exit_code
 from holdfast.facts.commands import CommandRecord, Outcome
 from holdfast.profiles import Profile, load_profile
@@ -45,8 +45,8 @@ def workspace(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Path]
         yield tmp_path
 
 
-def test_every_website_is_measured_and_a_store_only_if_it_is_promised() -> None:
-    planned = plan_traffic({"a": profile(), "b": profile(promises=["redis"], web={})})
+def test_every_website_is_measured_and_a_store_only_without_one() -> None:
+    planned = plan_traffic({"a": profile(promises=["web", "redis"]), "b": profile(promises=["redis"], web={})})
 
     assert list(map(str, planned.values())) == [
         "blog of a (pages)",
@@ -54,6 +54,21 @@ def test_every_website_is_measured_and_a_store_only_if_it_is_promised() -> None:
         "shop of a (journey)",
         "sessions of b (writes)",
     ]
+
+
+def test_only_the_stores_that_are_opted_in_are_written_to_and_the_others_are_named() -> None:
+    caches = {name: {"statefulset": name, "service": name} for name in ("sessions", "carts", "prices")}
+    shop = profile(redis=caches, watch={"write_to": ["carts"]})
+
+    assert [traffic.target.entry for traffic in plan_traffic({"a": shop}).values() if traffic.kind is WRITES] == ["carts"]
+    (omission,) = describe_omissions(shop)
+    assert 'the stores "sessions", "prices".' in omission
+    assert 'the store "sessions".' in next(describe_omissions(profile()))
+
+
+def test_an_opt_in_for_a_store_that_cannot_be_written_to_is_refused() -> None:
+    with pytest.raises(Refusal, match="has no `service`"):
+        require_writable_stores(profile(redis={"sessions": {"statefulset": "redis"}}, watch={"write_to": ["sessions"]}))
 
 
 @pytest.mark.parametrize(
@@ -115,6 +130,7 @@ def test_the_options_of_the_command_are_not_holdfasts() -> None:
         {"watch": {"max_failed": 0.5}},
         {"watch": {"max_failed": "100%"}},
         {"watch": {"max_latency": "0s"}},
+        {"watch": {"write_to": ["blog"]}},
     ],
 )
 def test_an_unclear_value_is_rejected(keys: dict[str, object]) -> None:
