@@ -71,6 +71,7 @@ class StoreSection(Server):
     """One store, such as a database, a cache or a queue."""
 
     noun: ClassVar[Noun] = DATABASE
+    runs_sql: ClassVar[bool] = False  # whether a query of `existing_data` can name it; see `SummarizesRows`
     has_leader: ClassVar[bool] = True  # false where every member takes writes; true also for a leader per partition
     # Whether this kind supports all general features for its noun. If not, upgrading holdfast adds no faults for it.
     all_promises: ClassVar[bool] = False

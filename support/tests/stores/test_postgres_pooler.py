@@ -11,6 +11,7 @@ import pytest
 
 from holdfast.base.errors import AccessDenied
 from holdfast.base.waiting import Deadline
+from holdfast.plugin.rows import RowQuery
 from support.tests.explained import raises_explained
 from support.tests.stores.lab import ADDRESSES, PASSWORD, PROXY, free_port, leadership_problems, listening, write
 from support.tests.stores.postgres_lab import USER, PostgresServers, namespace, patroni, writing
@@ -89,3 +90,12 @@ def test_a_pooler_that_rejects_the_account_is_inconclusive(
     for step in ("try_out", "write"):
         with raises_explained(AccessDenied, observation="Service pooler", remedy=f"Add the user {expected}"):
             getattr(behind(members, pooler, tmp_path, account), step)()
+
+
+def test_existing_rows_are_read_through_the_pooler_and_no_setting_stays(
+    members: PostgresServers, pooler: int, tmp_path: Path
+) -> None:
+    database = behind(members, pooler, tmp_path)
+    assert database.summarize_rows(RowQuery("SELECT generate_series(1, 7)", "", "checksum"), 30).rows == 7
+    left = "SELECT current_setting('statement_timeout') || current_setting('transaction_read_only')"
+    assert database.writer_sql.value(database.primary_address, left) == "0off"

@@ -19,6 +19,7 @@ from typing import Protocol, runtime_checkable
 from holdfast.base.explanation import Complaint
 from holdfast.faults.base import Fault
 from holdfast.findings.finding import Finding
+from holdfast.scenario.platform.row_queries import RowQuery, RowSummary
 from holdfast.scenario.platform.workloads import Pod
 from holdfast.scenario.traffic import Traffic
 from holdfast.verdicts.ledger import LedgerVerdict, StoredRow
@@ -46,6 +47,18 @@ class ReadsPlaces(Protocol):
 
         An empty result tells holdfast to read the writes back from each store member instead.
         """
+
+
+# Reading the team's own data.
+
+
+@runtime_checkable
+class SummarizesRows(Protocol):
+    """A store that runs the queries of the profile's `existing_data`. `holdfast.plugin.rows` exports it."""
+
+    @abstractmethod
+    def summarize_rows(self, query: RowQuery, within: float, /) -> RowSummary:
+        """Run the query so that it cannot write, and return the summary of its rows. Raise RowsUnreadable."""
 
 
 # Further clients, and their data.

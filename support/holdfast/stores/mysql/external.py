@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 
+from holdfast.plugin.rows import RowQuery, RowSummary, SummarizesRows
 from holdfast.plugin.store import (
     DIRECT,
     MAX_PROBE_RUN_S,
@@ -24,13 +25,13 @@ from holdfast.plugin.store import (
     WritersSpec,
     access_denied,
 )
-from holdfast.stores.mysql import rules, table
+from holdfast.stores.mysql import existing_rows, rules, table
 from holdfast.stores.mysql.client import MysqlClient, MysqlQueryFailed
 from holdfast.stores.mysql.member import MysqlMember
 from holdfast.stores.mysql.section import MysqlSection
 
 
-class ExternalMysql(OutsideStore, ReportsConnectionLimits):
+class ExternalMysql(OutsideStore, ReportsConnectionLimits, SummarizesRows):
     """A MySQL or MariaDB whose profile entry has `external`, such as a managed database."""
 
     entry: MysqlSection
@@ -53,6 +54,10 @@ class ExternalMysql(OutsideStore, ReportsConnectionLimits):
     def connection_limits(self) -> list[ConnectionLimit]:
         """Return the server's `max_connections` and how many are in use."""
         return [self.client.connection_limit(str(self.address), self.address.host)]
+
+    def summarize_rows(self, query: RowQuery, within: float) -> RowSummary:
+        """Run a team's query, and return the summary of its rows. Raise RowsUnreadable."""
+        return existing_rows.summarize_rows(self.client, self.address.host, query, within)
 
     def _fetch_primary(self) -> MysqlMember:
         """Return the state of the server behind the address.

@@ -6,6 +6,7 @@ from abc import abstractmethod
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 
+from holdfast.plugin.rows import RowQuery, RowSummary, SummarizesRows
 from holdfast.plugin.store import (
     DIRECT,
     MEMBER_QUERY_TIMEOUT_S,
@@ -35,7 +36,7 @@ from holdfast.plugin.store import (
     await_no_problems,
     start_member_writer,
 )
-from holdfast.stores.mysql import rules, table
+from holdfast.stores.mysql import existing_rows, rules, table
 from holdfast.stores.mysql.client import MysqlClient, MysqlQueryFailed
 from holdfast.stores.mysql.member import MysqlMember
 from holdfast.stores.mysql.section import MysqlSection
@@ -59,7 +60,13 @@ class MysqlView:
 
 
 class InClusterMysql(
-    BaseStore, ExplainsLostWrites, ReadsMembers, RemovesTestData, ReportsConnectionLimits, WritesToMember
+    BaseStore,
+    ExplainsLostWrites,
+    ReadsMembers,
+    RemovesTestData,
+    ReportsConnectionLimits,
+    SummarizesRows,
+    WritesToMember,
 ):
     """A MySQL or MariaDB that runs in the cluster. Subclasses decide which members accept writes."""
 
@@ -168,6 +175,12 @@ class InClusterMysql(
     def _endpoint_host(self, endpoint: WriteEndpoint) -> str:
         """Return the endpoint's DNS name, qualified with the namespace."""
         return self.host_of(endpoint.name)
+
+    def summarize_rows(self, query: RowQuery, within: float) -> RowSummary:
+        """Run a team's query where applications write, and return the summary of its rows. Raise RowsUnreadable."""
+        endpoint = self.entry.write_endpoints[0]
+        host = self._endpoint_host(endpoint)
+        return existing_rows.summarize_rows(self.client, host, query, within, port=endpoint.port)
 
     def write(self) -> Traffic:
         """Create the test table, wait until every member has it, and start inserting rows through each endpoint."""

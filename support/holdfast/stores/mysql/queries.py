@@ -182,6 +182,21 @@ def _run_statements(connection: MysqlConnection, request: MysqlRequest) -> Json:
     return {"rows": rows[-1]}
 
 
+def _read_only(connection: MysqlConnection, request: MysqlRequest) -> Json:
+    """Run the request's `statement` in its `database`, so that it cannot write. Return its "columns" and "rows"."""
+    within = float(request["within"])
+    # Only MariaDB runs the first comment, and only MySQL the second.
+    timeout = f"/*M! max_statement_time = {within:.3f} */ /*!50700 max_execution_time = {int(1000 * within)} */"
+    execute_sql(connection, f"SET SESSION time_zone = '+00:00', group_concat_max_len = {2**24}, {timeout}")
+    if request["galera"]:
+        execute_sql(connection, "SET SESSION wsrep_sync_wait = 1")
+    connection.select_db(request["database"])
+    execute_sql(connection, "START TRANSACTION READ ONLY")
+    with connection.cursor() as cursor:
+        cursor.execute(request["statement"])  # the connection accepts only one statement at a time
+        return {"columns": [column[0] for column in cursor.description or ()], "rows": list(cursor.fetchall())}
+
+
 def _drop_test_tables(connection: MysqlConnection, request: MysqlRequest) -> Json:
     """Drop those of the request's `tables` whose comment is one of `marks`, which proves that holdfast created them.
 
@@ -270,5 +285,6 @@ QUERIES = {
     "members": _read_all_server_states,
     "who": _with_new_connection(begin_and_identify),
     "sql": _with_new_connection(_run_statements),
+    "read": _with_new_connection(_read_only),
     "drop": _with_new_connection(_drop_test_tables),
 }

@@ -37,6 +37,7 @@ class MysqlSection(EndpointsSection):
 
     all_promises = True
     speaks = "tcp"
+    runs_sql = True
     outside_keys = ("account", "tls")
 
     port: int = Field(3306, ge=1, le=65535)

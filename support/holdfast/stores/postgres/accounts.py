@@ -4,8 +4,10 @@ from __future__ import annotations
 
 from abc import abstractmethod
 from collections.abc import Mapping, Sequence
+from dataclasses import asdict
 from functools import cached_property
 
+from holdfast.plugin.rows import RowQuery, RowSummary, SummarizesRows
 from holdfast.plugin.store import (
     Account,
     BaseStore,
@@ -21,6 +23,7 @@ from holdfast.plugin.store import (
     tls_of,
     unsafe_target,
 )
+from holdfast.stores.postgres import existing_rows
 from holdfast.stores.postgres.connections import read_limits
 from holdfast.stores.postgres.section import PostgresSection
 from holdfast.stores.postgres.table import PostgresLedgerTable, qualified_table_name
@@ -28,7 +31,7 @@ from holdfast.stores.postgres.table import PostgresLedgerTable, qualified_table_
 SLOW_RATE = 2.0  # writes a second
 
 
-class PostgresBase(BaseStore, ReportsConnectionLimits):
+class PostgresBase(BaseStore, ReportsConnectionLimits, SummarizesRows):
     """The base class of in-cluster and external PostgreSQL stores: accounts, SQL clients and holdfast's test table."""
 
     entry: PostgresSection
@@ -54,6 +57,14 @@ class PostgresBase(BaseStore, ReportsConnectionLimits):
     def connection_limits(self) -> Sequence[ConnectionLimit]:
         """Return the limits of the primary, and of the writers' role and database."""
         return read_limits(self.writer_sql, self.primary_address)
+
+    def summarize_rows(self, query: RowQuery, within: float) -> RowSummary:
+        """Run a team's query on the primary, and return the summary of its rows. Raises RowsUnreadable."""
+        host, port = SqlClient.split_host_port(self.primary_address, self.port)
+        login = {"host": host, "port": port, **asdict(self.credentials_for(self.account, query.database))}
+        request = login | existing_rows.build_statements(query)
+        response = self.system.observer.ask_store("postgres", "summarize", request, within=within)
+        return existing_rows.parse_summary(response, self.account.user)
 
     @property
     def port(self) -> int:

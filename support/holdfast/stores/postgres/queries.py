@@ -1,4 +1,4 @@
-"""The PostgreSQL client of the observer's pod, and the query that runs one statement with it.
+"""The PostgreSQL client of the observer's pod, and the queries that use it.
 
 Its timeouts hold against a frozen server, and it never sends a cancel request.
 """
@@ -33,6 +33,21 @@ _ENDS_HOST_LIST = re.compile(
     "|too many (clients|connections)|connection slots|server closed the connection|certificate|does not support SSL"
     "|(FATAL|PANIC): could not "
 )
+_MAX_CONNECT_S = 10.0  # for a query with a long timeout
+_QUERY_CANCELED = "57014"
+# Every setting is local, so that a pooled connection keeps none. A row's text must not depend on the server's defaults,
+# and a policy that would hide rows must be an error.
+_BEGIN_READING = """BEGIN READ ONLY; SET LOCAL statement_timeout = {timeout_ms}; SET LOCAL row_security = off;
+  SET LOCAL TimeZone = 'UTC'; SET LOCAL DateStyle = 'ISO'; SET LOCAL IntervalStyle = 'postgres';
+  SET LOCAL extra_float_digits = 3; SET LOCAL bytea_output = 'hex'; SET LOCAL max_parallel_workers_per_gather = 0"""
+# An error's text may quote a row. Caught here, it reaches neither holdfast nor the server's log, which a report has.
+_SUMMARIZE = """DO $$ DECLARE summary refcursor; total text; digest text; BEGIN
+  OPEN summary FOR EXECUTE current_setting('holdfast.statement');
+  FETCH summary INTO total, digest;
+  PERFORM set_config('holdfast.result', format('ok %s %s', total, digest), true);
+EXCEPTION WHEN OTHERS THEN
+  PERFORM set_config('holdfast.result', format('error %s ', SQLSTATE), true);
+END $$"""
 
 
 @dataclass(frozen=True, slots=True)
@@ -207,8 +222,43 @@ async def sql(request: Mapping[str, Any], within: float) -> dict[str, Any]:
     return {"columns": columns, "rows": rows}
 
 
+async def summarize(request: Mapping[str, Any], within: float) -> dict[str, Any]:
+    """Run a `statement` that sums up a team's rows, read-only. Return `rows` and `digest`, or `error` and `sqlstate`.
+
+    `check` runs first. It reads no row, so its error can be quoted.
+    """
+    account, deadline = PostgresLogin.from_settings(request), time.monotonic() + within
+    try:
+        connection = await PostgresConnection.open(account, min(within, _MAX_CONNECT_S), within)
+    except (psycopg.Error, OSError) as error:
+        return {"error": f"not connected: {' '.join(str(error).split()) or 'timed out'}", "sqlstate": ""}
+
+    async def ask(statement: str, *params: str) -> list[tuple[Any, ...]]:
+        _, rows = await connection.ask(statement, params, deadline - time.monotonic())
+        return rows
+
+    try:
+        await ask(_BEGIN_READING.format(timeout_ms=max(1, int(1000 * (deadline - time.monotonic())))))
+        # A statement with a parameter must be a single one, so the team's cannot end the transaction.
+        await ask(request["check"].replace("%", "%%") + " OFFSET %s::int", "0")
+        await ask("SELECT set_config('holdfast.statement', %s, true)", request["statement"])
+        await ask(_SUMMARIZE)
+        ((result,),) = await ask("SELECT current_setting('holdfast.result')")
+        await ask("ROLLBACK")
+    except StatementTimedOut as error:
+        return {"error": str(error), "sqlstate": _QUERY_CANCELED}
+    except psycopg.Error as error:
+        return {"error": error.diag.message_primary or " ".join(str(error).split()), "sqlstate": _sqlstate_of(error)}
+    finally:
+        connection.close()
+    status, value, digest = result.split(" ")
+    if status == "error":
+        return {"error": f"SQLSTATE {value}, whose text is not shown because it may quote a row", "sqlstate": value}
+    return {"rows": value, "digest": digest}
+
+
 def _sqlstate_of(error: Exception) -> str:
     return (error.sqlstate or "") if isinstance(error, psycopg.Error) else ""
 
 
-QUERIES = {"sql": sql}
+QUERIES = {"sql": sql, "summarize": summarize}

@@ -105,6 +105,7 @@ class PostgresSection(_Managed):
     """A PostgreSQL database. Its first `service` must lead to the primary, unless `writes_to` lists hosts."""
 
     speaks = "sql"
+    runs_sql = True
     accepts_host_lists = True
     outside_keys = ("account", "tls", "backup", "tables", "restore")
 
