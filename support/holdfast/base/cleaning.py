@@ -46,6 +46,7 @@ class CleanUps:
 
     def __init__(self) -> None:
         self._stack: list[_RegisteredAction] = []
+        self._early_results: list[CleanupResult] = []
         self.registered = 0  # the number of actions added so far, including those that have run
 
     def add(self, name: str, action: Action, *, keepable: bool = False) -> None:
@@ -60,14 +61,19 @@ class CleanUps:
 
     def run(self, *, keep: bool = False) -> list[CleanupResult]:
         """Run all cleanup actions, newest first, even if some fail. With `keep`, skip the keepable ones."""
-        results: list[CleanupResult] = []
+        results, self._early_results = self._early_results, []
         while self._stack:
-            entry = self._stack.pop()
-            if keep and entry.keepable:
-                results.append(CleanupResult(entry.name, 0.0, kept=True))
-                continue
-            results.append(_run_action(entry))
+            results.append(self._run_newest(keep=keep))
         return results
+
+    def run_early(self, after: str, *, keep: bool = False) -> None:
+        """Run the actions that were registered after the one of this name. `run` returns their results with its own."""
+        while self._stack and self._stack[-1].name != after:
+            self._early_results.append(self._run_newest(keep=keep))
+
+    def _run_newest(self, *, keep: bool) -> CleanupResult:
+        entry = self._stack.pop()
+        return CleanupResult(entry.name, 0.0, kept=True) if keep and entry.keepable else _run_action(entry)
 
 
 def raise_cleanup_errors(results: list[CleanupResult]) -> None:

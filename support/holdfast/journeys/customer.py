@@ -189,13 +189,18 @@ class Customer:
         This changes the customer's session only if the sign-in was renewed. Call `update_session` to apply the rest.
         Raises Unknown if a request has failed for a reason that says nothing about the website.
         """
+        result = self.send(steps, attempt)
+        self._raise_if_inconclusive(result, steps)
+        return result
+
+    def send(self, steps: Sequence[Step], attempt: str = ONE_TIME_ATTEMPT) -> ActionResult:
+        """Do as `perform` does, but leave every failed request to the caller."""
         query = {"kind": "actions", "seq": attempt, **self.build_payload(steps)}
         response = self.system.observer.ask(query, script.max_duration_s(steps) + _RATE_LIMIT_WAIT_S)
         result = _parse_result(response, steps)
         _register_secrets([result.values.get(name) for name in query["private"]], {}, {})
         if not any(step.get("grants") for step in steps):
             self._adopt_newer_credentials(result.grant)
-        self._raise_if_inconclusive(result, steps)
         return result
 
     def _raise_if_inconclusive(self, result: ActionResult, steps: Sequence[Step]) -> None:

@@ -26,6 +26,13 @@ def lasting_writes(journey: Script) -> list[str]:
     return list(dict.fromkeys(phrases))
 
 
+def modifying_actions(journey: Script) -> list[str]:
+    """Return the texts of the actions that may store or delete something."""
+    return [
+        step["sentence"] for step in journey.steps if step["writes"] or step["method"] == "DELETE" or _may_store(step)
+    ]
+
+
 def allows_lasting_writes(profile: Profile, site: Web) -> bool:
     """Return whether the profile opts in to test data that stays on this website."""
     return site.hostname in profile.allow.test_data

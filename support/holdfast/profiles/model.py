@@ -14,6 +14,7 @@ from pydantic import BeforeValidator, Field, ModelWrapValidatorHandler, PrivateA
 
 from holdfast.profiles.addresses import parse_address
 from holdfast.profiles.clients import Client, ClientName
+from holdfast.profiles.existing_data import ExistingData
 from holdfast.profiles.external import External
 from holdfast.profiles.observer import ObserverSection
 from holdfast.profiles.overrides import PER_HOST_OPT_INS, Allow, ChangedLimit, KnownDefect, Lacks
@@ -214,6 +215,9 @@ class Profile(_Stores):
     "checkout" is run again and again`"""
     watch: WatchLimits = Field(WatchLimits(), repr=False)
     """the limits of `holdfast watch`, and the stores that it writes to"""
+    existing_data: dict[str, ExistingData] = Field({}, repr=False)
+    """your own data, each entry under a name of your choice. `holdfast watch` and `Then the existing data is unchanged`
+    compare it before and after"""
     jobs: int = Field(default=2, ge=1)
     """how many scenarios may run at the same time. Scenarios with faults overlap only if their profiles have
     `shares_nothing`"""
@@ -319,6 +323,19 @@ class Profile(_Stores):
         if unknown := [name for name in self.watch.write_to or () if name not in self.stores]:
             names = ", ".join(self.stores) or "none"
             raise ValueError(f"watch.write_to: no store is named {unknown[0]}; the profile has {names}")
+        return self
+
+    @model_validator(mode="after")
+    def _validate_existing_data(self) -> Profile:
+        """Require a store for each query, and a website for each action."""
+        for name, entry in self.existing_data.items():
+            try:
+                if entry.query:
+                    entry.store_in(self.stores)
+                else:
+                    entry.website_in(self.web)
+            except ValueError as error:
+                raise ValueError(f"existing_data.{name}: {error}") from None
         return self
 
     @property

@@ -29,6 +29,7 @@ from holdfast.scenario.injection.disturbances import why_out_of_range
 from holdfast.scenario.injection.victim import Victim, fault_words_in
 lazy from holdfast.journeys import step_text, validation
 lazy from holdfast.language.traffic_plan import mistakes_in, plan_of
+lazy from holdfast.runner import existing_data
 lazy from holdfast.runner.tags import needs
 
 _PARAMETER = re.compile(r"\{(\w+):(\w+)\}")
@@ -65,6 +66,7 @@ def find_inapplicable_steps(scenarios: Sequence[Any], step_registry: StepRegistr
             scenario_errors += find_unopened_pages(scenario)
         for profile in filter(None, (target.profile for target in targets)):
             scenario_errors += mistakes_in(plan_of(scenario, profile))
+            scenario_errors += existing_data.find_mistakes(scenario, profile)
             scenario_errors += find_unclear_members(scenario, profile, step_registry)
     errors += dict.fromkeys(scenario_errors)
     if undefined := [(step, targets) for step, targets, _ in definitions if not readings_of(step, step_registry)]:

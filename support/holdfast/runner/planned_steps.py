@@ -15,6 +15,7 @@ from holdfast.base.errors import Unknown
 from holdfast.base.paths import is_user_feature
 from holdfast.checks.workloads.replacement import SampleStart
 from holdfast.language.traffic_plan import EVERY_STREAM, JUDGING, PlannedStep, Role, TrafficPlan, mistakes_in, plan_of
+from holdfast.runner import existing_data
 from holdfast.runner.basic_steps import checks_a_page
 from holdfast.scenario.incident import Incident
 from holdfast.scenario.injection.injector import injector
@@ -64,6 +65,7 @@ def _begin(world: World, scenario: Any) -> TrafficPlan:
     if plan.is_usable and len(plan.given_streams + plan.added_streams) > 1:
         # Registered early, so that it runs after all traffic has stopped.
         world.clean_ups.add("report the outages of all traffic", partial(_publish_other_streams, world))
+    existing_data.snapshot_if_compared(world, scenario)
     return plan
 
 

@@ -121,12 +121,21 @@ class Suite:
         return self.settings.run
 
 
+class _KeepsThings(Protocol):
+    def put(self, thing: object) -> None:
+        """Store an object for later steps of the scenario."""
+
+
 class ScenarioScope(Protocol):
     """What an installation needs of its scenario: the run, the subject, and where clean-ups are registered."""
 
     suite: Suite
     subject: str
     clean_ups: CleanUps
+
+    @property
+    def things(self) -> _KeepsThings:
+        """The objects that steps leave for later steps."""
 
     def register(self, name: str, action: Callable[[], None], *, keepable: bool = False) -> None:
         """Register `action` to run at the end of the scenario.

@@ -47,6 +47,7 @@ is optional. `<secret>/<key>` names a key in a Kubernetes Secret.
 _NOTES = {
     "web.<name>.actions.<name>": "[Journeys](../journeys.md) shows how actions work together.",
     "postgres.<name>.restore": "[Backups](../backups.md#restore-methods) explains each method.",
+    "existing_data.<name>": "[Watch a deployment](../watch.md#check-your-existing-data) explains the comparison.",
     "etcd.<name>": "It needs the [etcd plugin](../extending.md#add-a-store).",
 }
 _EXAMPLES = {
@@ -55,6 +56,7 @@ _EXAMPLES = {
     "lacks": 'lacks:\n  destructive: "Other teams use these nodes."',
     "allow": 'allow:\n  data_loss: {sessions: "Only tests use this cache."}',
     "stop_when.<name>": 'stop_when:\n  checkout: {url: "http://shop:8080/healthz"}',
+    "existing_data.<name>": 'existing_data:\n  orders: {query: "SELECT id FROM orders", compare: nothing_missing}',
     "watch": "watch: {max_downtime: 0s, max_latency: 500ms}",
 }
 

@@ -66,6 +66,8 @@ class _Handler(BaseHTTPRequestHandler):
                 target=site.restart, args=(float(options["down"]),), kwargs={"lose": "lose" in options}
             )
             site.release.start()
+        elif path == "/notes":
+            self._answer(200, b"[%b]" % b",".join(site.notes.copy().values()))
         elif path.startswith("/notes/"):
             note = site.notes.get(path.removeprefix("/notes/"))
             self._answer(200 if note else 404, note or b"")

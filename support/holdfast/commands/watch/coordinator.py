@@ -27,6 +27,7 @@ from holdfast.profiles.watch import WatchLimits
 from holdfast.watch.command import TeamCommand
 
 ADDRESS_VARIABLE = "HOLDFAST_WATCH"
+_DATA_NOT_READ = "The existing data could not be read, so the change was not started."
 _POLL_INTERVAL_S = 0.25
 _CONNECT_TIMEOUT_S = 60.0  # after the first scenario, for the others; they all start together
 
@@ -42,15 +43,19 @@ class WatchSettings:
 
 
 class Coordinator:
-    """Runs `command` once, when all scenarios are ready. It lets them measure for at least `seconds`."""
+    """Runs `command` once, when all scenarios are ready. It lets them measure for at least `seconds`.
+
+    A scenario about existing data has no traffic. It reads before the others start theirs, and after they have left.
+    """
 
     def __init__(
         self,
         command: TeamCommand | None,
         seconds: float,
         limits: Mapping[str, WatchLimits],
-        scenario_count: int,
+        traffic_count: int,
         say: Callable[[str], object],
+        data_count: int = 0,
     ) -> None:
         self.command = command
         self.was_interrupted = False
@@ -59,9 +64,13 @@ class Coordinator:
         self._period: Deadline | None = None  # None until the change has begun
         self._why_not_begun = "Another scenario could not measure its traffic, so the change was not started."
         self._starting = threading.RLock()
-        self._warmed_up = threading.Barrier(scenario_count)
-        self._marked = threading.Barrier(scenario_count, action=self._begin)
-        self._measured = threading.Barrier(scenario_count)
+        self._data_count = data_count
+        self._data_read = threading.Barrier(traffic_count + data_count)
+        self._warmed_up = threading.Barrier(traffic_count)
+        self._marked = threading.Barrier(traffic_count, action=self._begin)
+        self._measured = threading.Barrier(traffic_count)
+        self._departed: list[Connection] = []
+        self._records_remain = threading.Event()
         if command:
             title = f'the command "{command.spec.name}"'
             self._settings = WatchSettings(title, limits, secrets_in_arguments(command.spec.arguments), seconds > 0)
@@ -92,7 +101,7 @@ class Coordinator:
 
     def _accept(self, server: socket.socket) -> None:
         try:
-            for _ in range(self._marked.parties):
+            for _ in range(self._data_read.parties):
                 client, _ = server.accept()
                 threading.Thread(target=self._serve, args=(Connection(client.detach()),), daemon=True).start()
                 server.settimeout(scale_timeout(_CONNECT_TIMEOUT_S))
@@ -104,24 +113,41 @@ class Coordinator:
         """Answer one scenario. If it leaves before the change has begun, the change never begins."""
         answers: Mapping[str, Callable[[], object]] = {
             "settings": lambda: self._settings,
+            "data read": self._await_first_reading,
             "warmed up": self._await_warm_ups,
             "marked": self._await_begin,
             "has ended": self._has_ended,
             "was interrupted": lambda: self.was_interrupted,
             "measured": self._await_measurements,
             "transcript": self._transcript,
+            "has left records": self._records_remain.set,
+            "do records remain": self._records_remain.is_set,
+            "has traffic left": lambda: len(self._departed) >= self._marked.parties,
+            "why not begun": lambda: self._why_not_begun if self._period is None else "",
         }
         try:
             with connection, contextlib.suppress(EOFError, OSError):
                 while True:
                     connection.send(answers[connection.recv()]())
         finally:
+            self._departed.append(connection)
             self._cancel()
 
     def _cancel(self) -> None:
+        self._data_read.abort()
         self._warmed_up.abort()
         self._marked.abort()
         self._measured.abort()
+
+    def _await_first_reading(self) -> str:
+        """Wait until all existing data has been read. Return why that will not happen, or an empty string."""
+        try:
+            if self._data_count:
+                self._data_read.wait()
+        except threading.BrokenBarrierError:
+            has_given_up = bool(self._departed)  # until now, only a reading can fail
+            return _DATA_NOT_READ if has_given_up else self._why_not_begun
+        return ""
 
     def _await_warm_ups(self) -> str:
         """Wait until all traffic has warmed up. Return why that will not happen, or an empty string."""
@@ -179,6 +205,26 @@ class CoordinatedChange:
     def close(self) -> None:
         """Leave the watch."""
         self._connection.close()
+
+    def await_first_reading(self) -> None:
+        """Wait until all existing data has been read. Raise Refusal if a scenario has given up."""
+        self._await_all_scenarios("data read")
+
+    def report_left_records(self) -> None:
+        """Tell the scenarios about existing data that this one has not removed all of its test data."""
+        self._ask("has left records")
+
+    def do_records_remain(self) -> bool:
+        """Return whether a scenario has reported test data that it has not removed."""
+        return bool(self._ask("do records remain"))
+
+    def await_end_of_clean_ups(self) -> None:
+        """Wait until the change is over and all traffic has cleaned up. Raise Refusal if the change never began."""
+        while not self._ask("has traffic left"):
+            self._require_not_stopped()
+            SYSTEM_CLOCK.sleep(_POLL_INTERVAL_S)
+        self._await_all_scenarios("why not begun")
+        self.await_end()
 
     def await_other_traffic(self) -> None:
         """Wait until every scenario's traffic has warmed up. Raise Refusal if one has given up."""

@@ -9,7 +9,7 @@ from typing import Any
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.commands.watch import url
 from holdfast.commands.watch.coordinator import ADDRESS_VARIABLE
-from holdfast.commands.watch.plan import plan_traffic
+from holdfast.commands.watch.plan import plan_scenarios
 from holdfast.runner.platform_choice import choose_platform
 
 
@@ -19,7 +19,7 @@ def before_features(features: Any, config: Any) -> Any:
     if ADDRESS_VARIABLE not in os.environ:
         raise Refusal("These features belong to a watch that has ended.", "Run `holdfast watch`.", ExitCode.USAGE)
     url.mask_secrets()
-    planned = plan_traffic(choose_platform().tested_profiles())
+    planned = plan_scenarios(choose_platform().tested_profiles())
     for feature in features:
         feature.subject = planned[Path(feature.filename).name].target
         feature.name = f"{feature.name} ({feature.subject})"

@@ -1,4 +1,4 @@
-"""Chooses the traffic that a watch measures, and writes a feature file for each.
+"""Chooses the traffic that a watch measures, and writes a feature file for each, and one for the existing data.
 
 They use the hooks and steps in `project/`, so that the team's own do not run during a release. No Python file is
 written, because a service that mounts the workspace may restart when one appears.
@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 from holdfast.base.errors import ExitCode, Refusal
@@ -44,6 +44,38 @@ class WatchedTraffic:
 
     def __str__(self) -> str:
         return f"{self.target} ({self.kind.name})"
+
+
+@dataclass(frozen=True, slots=True)
+class WatchedData:
+    """The scenario that compares the `existing_data` of one profile. It sends no traffic."""
+
+    target: FeatureTarget
+    section: str = "data"
+
+    def __str__(self) -> str:
+        return str(self.target)
+
+
+type WatchedScenario = WatchedTraffic | WatchedData
+
+_DATA_FEATURE = """Feature: A watched change
+
+  Scenario: The existing data survives the change
+    Given holdfast has read the existing data
+    When the change is over and the test data is removed
+    Then the existing data is unchanged
+"""
+
+
+def plan_scenarios(profiles: Mapping[str, Profile]) -> dict[str, WatchedScenario]:
+    """Return all scenarios of a watch, by the name of their feature file."""
+    planned: dict[str, WatchedScenario] = {**plan_traffic(profiles)}
+    for number, (name, profile) in enumerate(profiles.items(), 1):
+        if profile.existing_data:
+            target = replace(target_of_entry(profiles, name, "existing data"), entry="")
+            planned[f"existing-data-{number}.feature"] = WatchedData(target)
+    return planned
 
 
 def plan_traffic(profiles: Mapping[str, Profile]) -> dict[str, WatchedTraffic]:
@@ -106,8 +138,12 @@ def describe_omissions(profile: Profile) -> Iterator[str]:
         yield f"holdfast did not write directly to {stores}. To measure a store itself, list it in `watch.write_to`."
 
 
-def feature_text(traffic: WatchedTraffic, limits: WatchLimits) -> str:
-    """Return the feature of one traffic."""
+def feature_text(scenario: WatchedScenario, limits: WatchLimits) -> str:
+    """Return the feature of one scenario."""
+    return _DATA_FEATURE if isinstance(scenario, WatchedData) else _traffic_feature(scenario, limits)
+
+
+def _traffic_feature(traffic: WatchedTraffic, limits: WatchLimits) -> str:
     checks = ["each confirmed write is read back"] if traffic.writes else []
     checks.append(f"outages are limited to {limits.max_downtime}" if limits.max_downtime else "outages are reported")
     checks.append(f"failures are limited to {limits.max_failed}" if limits.max_failed else "failures are reported")
@@ -127,10 +163,10 @@ def feature_text(traffic: WatchedTraffic, limits: WatchLimits) -> str:
 
 
 def write_features(
-    folder: Path, planned: Mapping[str, WatchedTraffic], limits: Mapping[str, WatchLimits]
+    folder: Path, planned: Mapping[str, WatchedScenario], limits: Mapping[str, WatchLimits]
 ) -> list[Path]:
     """Write the feature files into a folder, and return them. `limits` has those of each profile."""
     return [
-        write_atomically(folder / traffic.section / name, feature_text(traffic, limits[traffic.target.profile]))
-        for name, traffic in planned.items()
+        write_atomically(folder / scenario.section / name, feature_text(scenario, limits[scenario.target.profile]))
+        for name, scenario in planned.items()
     ]

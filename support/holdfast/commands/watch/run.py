@@ -19,11 +19,13 @@ from holdfast.commands.watch import plan, url
 from holdfast.commands.watch.coordinator import ADDRESS_VARIABLE, Coordinator
 from holdfast.facts import folders
 from holdfast.facts.commands import CommandRecord, record_file
+from holdfast.facts.existing_data import compared_data_of
 from holdfast.platforms.base import Platform
 from holdfast.profiles import Profile, load_profile, profile_names
 from holdfast.profiles.watch import WatchLimits, parse_duration
 from holdfast.report import run_record
 from holdfast.report.model import read_run
+from holdfast.report.verdict import read_raw_results
 from holdfast.report.watch_figures import read_change_summary, watch_figures
 from holdfast.runner.conclusion import read_run_verdict
 from holdfast.runner.platform_choice import choose_platform
@@ -105,8 +107,8 @@ class Watch:
         self._print_figures()
         return code
 
-    def _plan(self) -> dict[str, plan.WatchedTraffic]:
-        """Read the profiles, and return the traffic to measure. Raise Refusal for a mistake."""
+    def _plan(self) -> dict[str, plan.WatchedScenario]:
+        """Read the profiles, and return the scenarios to run. Raise Refusal for a mistake."""
         request = self._request
         command_count = bool(request.arguments) + bool(request.command_name)
         if command_count > 1 or not (command_count or request.period):
@@ -128,12 +130,12 @@ class Watch:
         self._spec = _command_spec(request, self._profiles)
         if self._spec and (reason := self._spec.why_not_runnable()):
             raise Refusal(reason, "", ExitCode.USAGE)
-        return plan.plan_traffic(self._profiles)
+        return plan.plan_scenarios(self._profiles)
 
-    def _print_plan(self, planned: Mapping[str, plan.WatchedTraffic]) -> None:
+    def _print_plan(self, planned: Mapping[str, plan.WatchedScenario]) -> None:
         self._say("This is a dry run, so nothing is contacted. A watch would run these scenarios at the same time:")
-        for traffic in planned.values():
-            self._say(f"\n# {traffic}\n{plan.feature_text(traffic, self._limits[traffic.target.profile])}".rstrip())
+        for scenario in planned.values():
+            self._say(f"\n# {scenario}\n{plan.feature_text(scenario, self._limits[scenario.target.profile])}".rstrip())
         self._say("")
         for profile in self._profiles.values():
             for omission in plan.describe_omissions(profile):
@@ -151,8 +153,9 @@ class Watch:
             self._command = TeamCommand(spec, file, self._secret_reader(platform))
             self._command.record.save(file)
         seconds = parse_duration(self._request.period or "0s")
-        scenario_count = len(plan.plan_traffic(self._profiles))
-        coordinator = Coordinator(self._command, seconds, self._limits, scenario_count, self._say)
+        traffic_count = len(plan.plan_traffic(self._profiles))
+        data_count = len(plan.plan_scenarios(self._profiles)) - traffic_count
+        coordinator = Coordinator(self._command, seconds, self._limits, traffic_count, self._say, data_count)
         with coordinator.serving() as address, HEARTBEAT.muted():
             # A console that redraws itself would erase the command's output and prompts.
             behave = run.start_behave(arguments, {**environment, ADDRESS_VARIABLE: address, "TERM": "dumb"})
@@ -176,6 +179,9 @@ class Watch:
             self._say(f"\n{title}")
             for name, figure in figures.items():
                 self._say(f"  {name:<17}{figure}")
+        for result in read_raw_results(self._results):
+            if compared := compared_data_of(result, self._results):
+                self._say("\n  ".join(["\nExisting data", *map(str, compared)]))
         self._say("\n".join(["", *read_change_summary(self._results)]))
 
 

@@ -3,10 +3,13 @@
 from __future__ import annotations
 
 import os
+from contextlib import closing, suppress
 from dataclasses import replace
 from typing import Any
 
+from holdfast.base.errors import Unknown
 from holdfast.base.terminal import activity
+from holdfast.checks.existing_data import comparison
 from holdfast.commands.watch import plan
 from holdfast.commands.watch.coordinator import ADDRESS_VARIABLE, CoordinatedChange
 from holdfast.facts.caveats import attach_caveat
@@ -15,6 +18,7 @@ from holdfast.journeys.client import traffic as client_traffic
 from holdfast.language.grammar import given, then, when
 from holdfast.profiles.watch import parse_duration
 from holdfast.runner.feature_targets import target_of_feature
+from holdfast.scenario.cleanup.left_data import RecordsRemain
 from holdfast.scenario.traffic.traffic_guard import guard_of, start_traffic
 from holdfast.scenario.world import Context, World
 from holdfast.stores.common.base_store import begin_writing, find_any_store
@@ -22,13 +26,25 @@ from holdfast.watch import judging
 from holdfast.watch.change import TeamChange, measure_change
 
 
-def _join_watch(world: World) -> None:
+def _connect(world: World) -> CoordinatedChange:
     change = CoordinatedChange(os.environ[ADDRESS_VARIABLE], world.suite.check_lease)
-    world.register("leave the watch", change.close)
+
+    def leave() -> None:
+        with closing(change), suppress(Unknown):  # the watch has ended, so nobody needs to know
+            if world.things.find(RecordsRemain):
+                change.report_left_records()
+
+    world.register("leave the watch", leave)  # first, so that it follows the removal of the test data
     world.things.put(change)
     mask_secrets(*change.settings.secrets)
+    return change
+
+
+def _join_watch(world: World) -> None:
+    change = _connect(world)
     for omission in plan.describe_omissions(world.suite.profile):
         attach_caveat(omission)
+    change.await_first_reading()
 
 
 @given(plan.PAGES.given)
@@ -62,6 +78,27 @@ def store_is_written_to(context: Context) -> None:
     _join_watch(world)
     noun = world.suite.profile.stores[world.subject].noun
     start_traffic(world, begin_writing(find_any_store(world.installation, noun)))
+
+
+@given("holdfast has read the existing data")
+def existing_data_is_read(context: Context) -> None:
+    """Read the profile's `existing_data`, before any traffic starts."""
+    change = _connect(context.world)
+    comparison.take_snapshot(context.world)
+    change.await_first_reading()
+
+
+@when("the change is over and the test data is removed")
+def change_is_over(context: Context) -> None:
+    """Wait until the other scenarios have measured the change, and removed what they wrote."""
+    context.world.things.get(CoordinatedChange).await_end_of_clean_ups()
+
+
+@then("the existing data is unchanged")
+def existing_data_has_survived(context: Context) -> None:
+    """The profile's `existing_data` is as it was before the change."""
+    change = context.world.things.get(CoordinatedChange)
+    comparison.assert_unchanged(context.world, own_records_remain=change.do_records_remain())
 
 
 @when("the watched change is made")

@@ -29,6 +29,7 @@ needs:
     - a wrong database address
   commands: [the command]
   clients: [the client]
+  existing_data: [the existing data]
   traces: [the trace]
   quota: [resource quota, storage limits]
   configuration: [required setting, current passwords, current settings, no password]

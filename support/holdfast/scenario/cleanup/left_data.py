@@ -17,6 +17,10 @@ from holdfast.observer.leftovers import Leftover, LeftoverBook, LeftoverCounter,
 from holdfast.scenario.suite import ScenarioScope
 
 
+class RecordsRemain:
+    """Marks a scenario whose clean-up has left test data, or may have."""
+
+
 @dataclass(slots=True)
 class ScenarioLeftovers:
     """The records of one scenario's test data."""
@@ -66,6 +70,7 @@ class ScenarioLeftovers:
         _write_or_warn(tracker.close, leftover)
         if tracker.record and not leftover.expires_s:
             attach_left_record(self._book.namespace, tracker.record)
+            self.world.things.put(RecordsRemain())
 
     def recorded_runs(self) -> set[str]:
         """Return the names of the holdfast runs that are on record for the profile's namespace. May raise ApiError."""

@@ -60,7 +60,9 @@ def test_only_the_stores_that_are_opted_in_are_written_to_and_the_others_are_nam
     caches = {name: {"statefulset": name, "service": name} for name in ("sessions", "carts", "prices")}
     shop = profile(redis=caches, watch={"write_to": ["carts"]})
 
-    assert [traffic.target.entry for traffic in plan_traffic({"a": shop}).values() if traffic.kind is WRITES] == ["carts"]
+    assert [traffic.target.entry for traffic in plan_traffic({"a": shop}).values() if traffic.kind is WRITES] == [
+        "carts"
+    ]
     (omission,) = describe_omissions(shop)
     assert 'the stores "sessions", "prices".' in omission
     assert 'the store "sessions".' in next(describe_omissions(profile()))

@@ -9,6 +9,15 @@ Feature: Every step about any traffic can fail
       | well   |
       | broken |
 
+  Scenario Outline: The existing data
+    Given a shop whose "existing data" is "<state>"
+    Then the existing data is unchanged
+
+    Examples:
+      | state  |
+      | well   |
+      | broken |
+
   Scenario Outline: The downtime of any traffic
     Given a shop whose "downtime of any traffic" is "<state>"
     Then the downtime is less than 10 seconds
