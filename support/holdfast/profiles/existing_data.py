@@ -21,8 +21,7 @@ class ExistingData(Section):
     """Rows that are read before and after a change, by either a `query` or an `action`."""
 
     query: str = ""
-    """one SELECT statement for PostgreSQL, MySQL or MariaDB. It runs in a read-only transaction, with the store's
-    `account`"""
+    """one SELECT statement for a SQL database. It runs in a read-only transaction, with the store's `account`"""
     store: str = ""
     """the store that runs `query`, if the profile has several databases"""
     database: str = ""
@@ -65,7 +64,7 @@ class ExistingData(Section):
         if self.store in databases or (not self.store and len(databases) == 1):
             return self.store or databases[0]
         if not databases or self.store in stores:
-            raise ValueError("a `query` needs a PostgreSQL, MySQL or MariaDB store: read other data with an `action`")
+            raise ValueError("a `query` needs a SQL database: read other data with an `action`")
         raise ValueError(f"set `store` to one of {', '.join(databases)}")
 
     def website_in(self, websites: Mapping[str, Web]) -> str:

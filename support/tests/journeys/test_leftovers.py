@@ -18,6 +18,7 @@ from holdfast.observer import agents, leftovers
 from holdfast.observer.leftovers import ConfigMapBook, Leftover, LeftoverCounter, LeftoverTracker
 from holdfast.observer.presence import Presence
 from holdfast.scenario.cleanup import left_data
+from holdfast.scenario.world import Things
 from support.tests.controls.control import fake
 from support.tests.fakes.config_maps import ConfigMaps
 from support.tests.fakes.platforms import on_cluster
@@ -226,7 +227,7 @@ def test_a_store_clears_only_its_own_notices(lab):
         profile = fake(stores=stores, cluster=fake(namespace="x"))
         suite = fake(platform=on_cluster(lab.cluster), profile=profile, run=run)
         return left_data.ScenarioLeftovers(
-            fake(suite=suite, subject=subject, clean_ups=fake(add=lambda _, end: ends.append(end)))
+            fake(things=Things(), suite=suite, subject=subject, clean_ups=fake(add=lambda _, end: ends.append(end)))
         )
 
     ends = []

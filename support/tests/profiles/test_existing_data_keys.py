@@ -20,7 +20,7 @@ PROFILE = {
     [
         ({}, "either `query` or `action`"),
         ({"query": "SELECT 1"}, "set `store` to one of orders, users"),
-        ({"query": "SELECT 1", "store": "sessions"}, "needs a PostgreSQL, MySQL or MariaDB store"),
+        ({"query": "SELECT 1", "store": "sessions"}, "needs a SQL database"),
         ({"query": "SELECT 1", "store": "orders", "rows": "$[*]"}, "`rows` is only for an `action`"),
         ({"query": "select count(*) from orders", "store": "orders", "compare": "count"}, "always returns one row"),
         ({"action": "lists the users"}, "no website has"),

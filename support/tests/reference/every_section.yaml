@@ -95,4 +95,7 @@ allow:
 stop_when:
   page: {url: "https://a", user: a, password: a/b}
   query: {url: "https://a", query: up, above: 1000}
-watch: {}
+watch: {write_to: [patroni]}
+existing_data:
+  query: {query: SELECT id FROM orders, store: patroni, compare: count}
+  action: {action: f, rows: $.a}

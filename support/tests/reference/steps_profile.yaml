@@ -39,3 +39,4 @@ traces: {url: "http://jaeger:16686"}
 quota: {pods: 20}
 configuration: {settings: {application: [MODE]}}
 commands: {deploy: [./deploy.sh]}
+existing_data: {orders: {query: SELECT id FROM orders, store: orders}}

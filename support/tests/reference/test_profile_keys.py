@@ -60,7 +60,7 @@ def profile_for(place: Place) -> dict[str, Any]:
     """Return a copy of the part of the fixture that has a section. A small profile is quicker to validate."""
     if place.path[:1] == ("compose",):  # it excludes `cluster`, which the fixture has
         return {"promises": [], "compose": {"project": "a"}}
-    is_self_contained = place.path and place.path[0] != "allow"
+    is_self_contained = place.path and place.path[0] not in ("allow", "watch", "existing_data")
     keys = ("promises", "cluster", "clients", place.path[0]) if is_self_contained else fixture()
     return copy.deepcopy({key: fixture()[key] for key in keys})
 
