@@ -6,6 +6,7 @@ Each test runs on its own. In this order, each finds the version that it starts 
 import contextlib
 import json
 import os
+import re
 import signal
 import subprocess
 import sys
@@ -152,6 +153,8 @@ def test_a_migration_that_locks_a_table_fails(release, workspace):
     exit_code, requests = watch_upgrade(release, workspace, LOCKS_TABLE, "--max-downtime=5s")
     assert_bounds_agree(workspace.check_of(PAGES), requests)
     assert longest_outage(workspace.check_of(PAGES))[1] >= LOCKED_S
+    assert "the Job migrate was running" in workspace.output
+    assert "a migration may have locked a table" in workspace.output
     assert (exit_code, workspace.command_outcome) == (ExitCode.PROMISE_BROKEN, "succeeded")
     assert workspace.verdicts == ["broken", "broken"]
     assert_no_write_lost(workspace.check_of(JOURNEY))
@@ -165,6 +168,7 @@ def test_a_dropped_column_fails_until_the_old_pods_are_replaced(release, workspa
     assert workspace.verdicts == ["broken", "broken"]
     assert_no_write_lost(workspace.check_of(JOURNEY))
     assert "2 pods created" in workspace.output
+    assert re.search("at the same time, .* logged .*does not exist", workspace.output)
 
 
 def test_a_scenario_runs_the_deployment_as_a_step(release, workspace):

@@ -41,6 +41,7 @@ class WatchedTraffic:
     kind: TrafficKind
     writes: bool
     section: str  # the profile's key, such as "web"; as the feature's folder, it names the target in the report
+    signs_in: bool = False
 
     def __str__(self) -> str:
         return f"{self.target} ({self.kind.name})"
@@ -88,7 +89,10 @@ def plan_traffic(profiles: Mapping[str, Profile]) -> dict[str, WatchedTraffic]:
             while f"{stem}.feature" in planned:
                 stem += "-2"
             section = {WRITES: profile.kind_of(entry), CLIENT: "client"}.get(kind, "web")
-            planned[f"{stem}.feature"] = WatchedTraffic(target, kind, writes, section)
+            signs_in = kind is JOURNEY and any(
+                action.sign_in or action.signs_in for action in profile.web[entry].actions.values()
+            )
+            planned[f"{stem}.feature"] = WatchedTraffic(target, kind, writes, section, signs_in)
     return planned
 
 
@@ -147,6 +151,8 @@ def _traffic_feature(traffic: WatchedTraffic, limits: WatchLimits) -> str:
     checks = ["each confirmed write is read back"] if traffic.writes else []
     checks.append(f"outages are limited to {limits.max_downtime}" if limits.max_downtime else "outages are reported")
     checks.append(f"failures are limited to {limits.max_failed}" if limits.max_failed else "failures are reported")
+    if traffic.signs_in:
+        checks.append("customers stay signed in")
     if limits.max_latency:
         checks.append(f"p95 latency is limited to {limits.max_latency}")
     checks.append(f"the change has settled within {limits.settle_timeout}")

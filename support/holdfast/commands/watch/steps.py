@@ -144,6 +144,12 @@ def failures_are_limited(context: Context, limit: str = "") -> None:
     judging.assert_failed_requests(context.world, limit)
 
 
+@then("customers stay signed in")
+def sessions_survive(context: Context) -> None:
+    """The website has not rejected the journey's session when its pods, or those of a store, changed."""
+    judging.assert_sessions_survive(context.world)
+
+
 @then("p95 latency is limited to {limit}")
 def latency_is_limited(context: Context, limit: str) -> None:
     """95 % of the successful requests were answered within the limit."""

@@ -3,7 +3,10 @@
 from __future__ import annotations
 
 import json
+import time
 from collections.abc import Callable, Collection
+from contextlib import nullcontext
+from math import inf
 from pathlib import Path
 from typing import Any
 from unittest.mock import MagicMock
@@ -12,6 +15,9 @@ import pytest
 
 from holdfast.base.errors import Broken, Unknown
 from holdfast.base.explanation import Explanation
+from holdfast.checks import outage_causes
+from holdfast.checks.outage_causes.history import PlatformHistory, ReadyPeriod
+from holdfast.journeys.repeated import JourneyTraffic
 from holdfast.report.model import read_run
 from holdfast.report.outages import fault_outages_of
 from holdfast.report.verdict import judge, read_results
@@ -22,6 +28,7 @@ from holdfast.scenario.world import World
 from holdfast.verdicts.attempts import Journal
 from holdfast.watch import judging
 from holdfast.watch.change import ChangeIncident, ChangeResult, assert_deployment_complete
+from support.tests.controls.control import fake
 from support.tests.observer.simulated import PAGE, LoadSheddingServer, capacity_during_fault, simulate
 from support.tests.report.test_one_outcome import result as allure_result
 
@@ -53,7 +60,9 @@ def watched(
     journal.feed("".join(f"{json.dumps(event)}\n" for event in events).encode())
 
     world = World(MagicMock(), "watch")
-    world.traffic = Traffic(MagicMock(journal=journal, marks=journal.marks), "", "page")
+    world.traffic = Traffic(MagicMock(journal=journal, marks=journal.marks, to_suite_time=float), "", "page")
+    world.installation = MagicMock(platform=MagicMock(timestamp=time.time, logs_between=lambda *_: []))
+    world.things.put(PlatformHistory(200 / rate))
     world.traffic.running_probes.final_journal = journal
     world.incident = ChangeIncident(world, world.traffic, None)
     world.incident.injection = MagicMock(before="before")
@@ -219,3 +228,14 @@ def test_an_outage_under_our_own_load_is_shown(tmp_path: Path, monkeypatch: pyte
     assert shown.outage.failed
     assert shown.verdict != "broken"
     assert "own load" in " ".join(shown.remarks)
+
+
+@pytest.mark.parametrize(("signed_out_at", "is_broken"), [([30.5], True), ([90], False), ([10], False), ([], False)])
+def test_a_session_must_not_end_when_a_pod_is_replaced(monkeypatch, signed_out_at, is_broken):
+    world = watched()
+    world.traffic = MagicMock(JourneyTraffic, run=fake(to_suite_time=lambda at: at))
+    world.traffic.customer.forced_sign_ins.return_value = [fake(start=at) for at in signed_out_at]
+    history = PlatformHistory(20, [ReadyPeriod("server", -inf, 30, was_stopped=True), ReadyPeriod("server", 30)])
+    monkeypatch.setattr(outage_causes, "history_of", lambda _: history)
+    with pytest.raises(Broken, match="sessions may be kept in the container") if is_broken else nullcontext():
+        judging.assert_sessions_survive(world)
