@@ -221,5 +221,8 @@ def is_on_claim(pod: Json, container: str, directory: str) -> bool:
 
 
 def _quote(message: str) -> str:
-    """Return the start of a Kubernetes message, with an ellipsis if there is more."""
-    return message if len(message) <= _QUOTED_LENGTH else f"{message[: _QUOTED_LENGTH - 3]}..."
+    """Return the sentences of a Kubernetes message that fit, or else its start with an ellipsis."""
+    if len(message) <= _QUOTED_LENGTH:
+        return message
+    sentences, _, _ = message[:_QUOTED_LENGTH].rpartition(". ")
+    return sentences if len(sentences) >= _QUOTED_LENGTH / 2 else f"{message[: _QUOTED_LENGTH - 3]}..."
