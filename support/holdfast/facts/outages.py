@@ -41,6 +41,11 @@ class PublishedOutage:
         """Whether no request failed, so that the measurement is only the longest gap between two responses."""
         return self.failed == 0 and not (self.least or self.lost) and self.most is not None
 
+    @property
+    def is_stall(self) -> bool:
+        """Whether responses were held up for a while, but every request succeeded in the end."""
+        return self.failed == 0 and not (self.is_pause or self.lost or self.after) and self.most is not None
+
     def attach(self) -> None:
         """Attach this outage to the running step as JSON."""
         attach_json(JUDGED_ATTACHMENT, asdict(self))
@@ -74,6 +79,13 @@ def format_outage_duration(outage: PublishedOutage) -> str:
     return format_downtime(outage.least, outage.most)
 
 
+def state_during(outage: PublishedOutage) -> str:
+    """Return the words that label an outage on a timeline."""
+    if outage.is_stall:
+        return "Slow"
+    return "Failing on and off" if outage.successes_between else "Down"
+
+
 def describe_outage(outage: PublishedOutage, duration_prefix: str = "") -> str:
     """Describe an outage: its duration, and whether requests failed intermittently or not at all.
 
@@ -83,7 +95,7 @@ def describe_outage(outage: PublishedOutage, duration_prefix: str = "") -> str:
     duration = format_outage_duration(outage)
     if outage.is_pause:
         return f"no request failed, with {duration} between two responses"
-    if outage.failed == 0 and outage.promised is None and outage.most is not None and not outage.lost:
+    if outage.is_stall:
         return f"no request failed, but responses stalled for {duration}"
     if outage.failed and outage.promised is None:
         noun = "request" if outage.failed == 1 else "requests"

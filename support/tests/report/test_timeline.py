@@ -61,7 +61,10 @@ def test_a_real_failover_has_its_fault_takeover_and_limit(monkeypatch):
 def test_traffic_that_no_step_has_judged_is_drawn_without_a_limit():
     timeline = timeline_of(crash(attempts(SALES, 12)))
     assert "Sales: 120 failed" in texts(timeline)
-    assert ([event.kind for event in timeline.events], timeline.downtimes) == (["fault"], [])
+    assert ([event.kind for event in timeline.events], [span.label for span in timeline.downtimes]) == (
+        ["fault"],
+        ["Down: 11.85 to 12.15 s"],
+    )
 
 
 def test_a_limit_on_gaps_counts_from_the_longest_gap():

@@ -19,7 +19,7 @@ from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.facts.attach import attach_table
 from holdfast.facts.caveats import attach_caveat
 from holdfast.facts.earlier_step import EarlierStep
-from holdfast.facts.outages import PublishedOutage
+from holdfast.facts.outages import PublishedOutage, state_during
 from holdfast.scenario.traffic import Traffic
 from holdfast.scenario.traffic.results import ReportedOutages
 from holdfast.verdicts.attempts import Attempt
@@ -306,8 +306,9 @@ def _mark_on_timeline(judgement: DowntimeJudgement) -> None:
         description = f"{judgement.counted_from}; the limit counts from here"
         results.timeline_events.append(TimelineEvent(start, "other", "limit starts", description))
     results.mark_limit(start, judgement.limit)
-    if not _describe_outage(judgement, worst).is_pause:
-        label = f"{'Recovery' if worst.since else 'Down'}: {worst.measurement.bounds}"
+    outage = _describe_outage(judgement, worst)
+    if not outage.is_pause:
+        label = f"{'Recovery' if worst.since else state_during(outage)}: {worst.measurement.bounds}"
         results.judged_downtimes.append(
             DowntimeSpan(label, start, possible_end if isfinite(possible_end) else certain_end)
         )

@@ -6,8 +6,10 @@ from bisect import bisect_left, bisect_right
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from math import inf
+from typing import NamedTuple
 
-from holdfast.facts.outages import PublishedOutage, attach_observed
+from holdfast.facts.folders import is_watch_run
+from holdfast.facts.outages import PublishedOutage, attach_observed, format_outage_duration, state_during
 from holdfast.facts.timeline import DowntimeSpan
 from holdfast.scenario.traffic import Traffic, Writers
 from holdfast.scenario.traffic.results import ReportedOutages
@@ -18,6 +20,11 @@ from holdfast.verdicts.interruptions import ServiceInterruption, find_interrupti
 from holdfast.verdicts.own_load import find_self_inflicted_failures
 
 _Period = tuple[float, float]  # start and end
+
+
+class _LocatedOutage(NamedTuple):
+    outage: PublishedOutage
+    period: _Period
 
 
 @dataclass(frozen=True, slots=True)
@@ -39,11 +46,15 @@ def publish(traffic: Traffic, *, fault_injected: bool) -> None:
     """
     reported = [conclude() for conclude in traffic.step_results.conclusions]
     traffic.step_results.conclusions.clear()
-    outages = unreported_outages(traffic, reported)
+    located = _locate_outages(traffic, reported)
+    outages = [outage for outage, _ in located]
     if fault_injected or any(outage.least for outage in outages):
         attach_observed(outages)
     if outages:
         _mark_judged_gap(traffic)
+    if not traffic.step_results.judged_downtimes:
+        # A step of a watch reports every outage, but marks none.
+        _mark_longest_outage(traffic, _locate_outages(traffic) if is_watch_run() else located)
 
 
 def _mark_judged_gap(traffic: Traffic) -> None:
@@ -61,12 +72,25 @@ def _mark_judged_gap(traffic: Traffic) -> None:
     results.judged_downtimes.append(DowntimeSpan(label, worst.start, end))
 
 
+def _mark_longest_outage(traffic: Traffic, longest_first: Sequence[_LocatedOutage]) -> None:
+    """Add the longest outage to the timeline, with the figure that the report's text has."""
+    for outage, (start, end) in longest_first[:1]:
+        if outage.least:
+            label = f"{state_during(outage)}: {format_outage_duration(outage)}"
+            span = DowntimeSpan(label, start, end if end < inf else start + outage.least)
+            traffic.step_results.judged_downtimes.append(span)
+
+
 def unreported_outages(traffic: Traffic, already_reported: Sequence[ReportedOutages] = ()) -> list[PublishedOutage]:
     """Return the outages that the test traffic saw and that no step has reported yet.
 
     Each endpoint's longest comes before its other long ones. The result is empty if the measurement is incomplete or
     invalid, or if no fault or other event was recorded.
     """
+    return [outage for outage, _ in _locate_outages(traffic, already_reported)]
+
+
+def _locate_outages(traffic: Traffic, already_reported: Sequence[ReportedOutages] = ()) -> list[_LocatedOutage]:
     journal = traffic.running_probes.final_journal
     results = traffic.step_results
     if journal is None or journal.interrupted or results.invalid or not journal.marks:
@@ -81,14 +105,15 @@ def unreported_outages(traffic: Traffic, already_reported: Sequence[ReportedOuta
         for probe, periods in step_outages.items():
             reported.setdefault(probe, []).extend(periods)
 
-    outages: list[PublishedOutage] = []
+    located: list[_LocatedOutage] = []
     for probes in _group_by_endpoint(traffic, ungrouped=reported):
-        outages.extend(_endpoint_outages(traffic, probes, since, reported.get(probes[0], [])))
-    if any(outage.failed for outage in outages) and not journal.doubt and find_self_inflicted_failures(journal, since):
-        outages = [replace(outage, under_own_load=True) for outage in outages]
-    main_outages = [outage for outage in outages if not outage.another]
-    main_outages.sort(key=lambda outage: (outage.most is not None, -outage.least, -(outage.most or 0.0)))
-    return main_outages + [outage for outage in outages if outage.another]
+        located.extend(_endpoint_outages(traffic, probes, since, reported.get(probes[0], [])))
+    has_failures = any(outage.failed for outage, _ in located)
+    if has_failures and not journal.doubt and find_self_inflicted_failures(journal, since):
+        located = [_LocatedOutage(replace(outage, under_own_load=True), period) for outage, period in located]
+    main = [entry for entry in located if not entry.outage.another]
+    main.sort(key=lambda entry: (entry.outage.most is not None, -entry.outage.least, -(entry.outage.most or 0.0)))
+    return main + [entry for entry in located if entry.outage.another]
 
 
 def longest_gaps(traffic: Traffic, since: float, without: Collection[tuple[str, int]] = ()) -> dict[str, SuccessGap]:
@@ -135,7 +160,7 @@ def _group_by_endpoint(traffic: Traffic, ungrouped: Collection[str]) -> list[lis
 
 def _endpoint_outages(
     traffic: Traffic, probes: Sequence[str], since: float, reported: Sequence[_Period]
-) -> list[PublishedOutage]:
+) -> list[_LocatedOutage]:
     """Return the outages of the endpoint that these probes use, except those that a step has reported."""
     gaps_by_probe = {}
     results = {}
@@ -153,7 +178,8 @@ def _endpoint_outages(
     if traffic.step_results.gap_limit_s is not None:  # a step has judged each probe's longest gap
         for probe, probe_gaps in gaps_by_probe.items():
             worst = longest_success_gap(probe_gaps)
-            outages.append(_describe_judged_gap(traffic, probe, results[probe], worst, interruptions, since))
+            outage = _describe_judged_gap(traffic, probe, results[probe], worst, interruptions, since)
+            outages.append(_LocatedOutage(outage, (worst.start, worst.end)))
             listed.append((worst.start, worst.end))
             if worst.upper == inf:  # its row already says that the last gap is not over
                 listed.append((probe_gaps[-1].start, inf))
@@ -164,7 +190,9 @@ def _endpoint_outages(
             listed.append((main.start, main.end))
         for probe, probe_gaps in gaps_by_probe.items():
             if not any(probe in interruption.probes for interruption in interruptions):
-                outages.append(_describe_gap(traffic, {probe: results[probe]}, longest_success_gap(probe_gaps), since))
+                pause = longest_success_gap(probe_gaps)
+                outage = _describe_gap(traffic, {probe: results[probe]}, pause, since)
+                outages.append(_LocatedOutage(outage, (pause.start, pause.end)))
 
     for interruption in interruptions:
         if interruption.is_noticeable and not any(interruption.overlaps(*period) for period in listed):
@@ -200,7 +228,7 @@ def _describe_interruption(
     since: float,
     *,
     secondary: bool = False,
-) -> PublishedOutage:
+) -> _LocatedOutage:
     """Describe an outage of the endpoint that these probes use."""
     affected = {probe: results for probe, results in probes.items() if probe in interruption.probes}
     outage = _describe_gap(traffic, affected, interruption.bounds, since, secondary=secondary)
@@ -210,7 +238,7 @@ def _describe_interruption(
         for results in affected.values():
             attempts = results.started_between(start, end)
             successes += sum(attempt.ok and start < attempt.start and attempt.end < end for attempt in attempts)
-    return replace(outage, successes_between=successes)
+    return _LocatedOutage(replace(outage, successes_between=successes), (interruption.start, interruption.end))
 
 
 def _describe_gap(
