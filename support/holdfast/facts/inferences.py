@@ -9,7 +9,6 @@ from typing import Any
 
 from holdfast.base.inferred import mark_inferred
 from holdfast.facts.attach import attach_json, read_attached, show_paragraph
-from holdfast.facts.caveats import attach_caveat
 
 _ATTACHMENT = "Inferred, not measured"
 
@@ -28,11 +27,10 @@ class Inference:
 def attach_inference(statement: str, source: str) -> None:
     """Report that the running scenario relies on an inferred statement.
 
-    It appears on the console, in summary.md, on the first page, on the scenario's Allure page and in results.json.
+    It appears at the end of the first page, on the scenario's Allure page and in results.json.
     """
     inference = Inference(statement.removesuffix("."), source)
     attach_json(_ATTACHMENT, asdict(inference))
-    attach_caveat(str(inference))
     show_paragraph(str(inference))
 
 
