@@ -1,15 +1,5 @@
 // Configuration of the report, read by support/holdfast/report/report.py, which sets the variables used here.
-import { existsSync, statSync } from "node:fs";
-
 const { env } = process;
-
-const hasEarlierRuns = existsSync(env.HOLDFAST_REPORT_HISTORY) && statSync(env.HOLDFAST_REPORT_HISTORY).size > 0;
-
-const firstRun = [{ type: "currentStatus", title: "Results of this run. Trends appear from the second run on." }];
-const trends = [
-  { type: "statusDynamics", title: "Scenarios of each run (yellow is inconclusive)" },
-  { type: "statusTransitions", title: "Scenarios that pass again (up) or no longer pass (down)" },
-];
 
 export default {
   name: env.HOLDFAST_REPORT_NAME,
@@ -26,10 +16,11 @@ export default {
         singleFile: true,
         reportLanguage: "en",
         groupBy: [], // by path: system, feature, rule
-        sections: ["charts"], // without Allure's timeline of hosts and threads, which these results do not name
+        // The first page lists the earlier runs. Allure's charts label them only by day, and count skips as not passed.
+        sections: ["report"],
         defaultSection: "report",
         stepTreeExpansion: "expand_failed_only",
-        charts: hasEarlierRuns ? trends : firstRun,
+        charts: [],
       },
     },
   },

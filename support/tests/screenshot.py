@@ -40,6 +40,9 @@ _FLAGS = (
     "--remote-allow-origins=*",
 )
 _COLOURS = "prefers-color-scheme"
+_KEY_CODES = {"Tab": 9, "Enter": 13, " ": 32, "ArrowDown": 40}
+_KEY_TEXTS = {"Enter": "\r", " ": " "}
+_CONTROL = 2  # the bit of the Ctrl key
 _BODIES = "[document, ...[...document.querySelectorAll('iframe')].map(f => f.contentDocument)].map(d => d.body)"
 # The DevTools errors for a script that was running, or about to run, while the browser replaced the document.
 _NAVIGATION_ERRORS = (
@@ -63,14 +66,14 @@ class Page:
         for domain in ("Page", "Network", "Runtime"):
             self._command(f"{domain}.enable")
 
-    def open(self, file: Path, place: str = "", *, width: int = 1280, height: int = 1600) -> None:
+    def open(self, file: Path, place: str = "", *, width: int = 1280, height: int = 1600, mobile: bool = False) -> None:
         """Load a report at the URL fragment `place`, and wait until it has rendered."""
-        self.visit(f"{file.absolute().as_uri()}{place}", width=width, height=height)
+        self.visit(f"{file.absolute().as_uri()}{place}", width=width, height=height, mobile=mobile)
         self.wait_for("document.querySelector('#app') && document.querySelector('#app').textContent.length > 50")
 
-    def visit(self, url: str, *, width: int = 1280, height: int = 1600) -> None:
-        """Load any page in a window of this size."""
-        size = {"width": width, "height": height, "deviceScaleFactor": 1, "mobile": False}
+    def visit(self, url: str, *, width: int = 1280, height: int = 1600, mobile: bool = False) -> None:
+        """Load any page in a window of this size. A `mobile` browser shrinks a page that has no viewport tag."""
+        size = {"width": width, "height": height, "deviceScaleFactor": 1, "mobile": mobile}
         self._command("Emulation.setDeviceMetricsOverride", **size)
         self._command("Page.navigate", url=url)
         self.wait_for("document.readyState === 'complete'")
@@ -102,6 +105,34 @@ class Page:
         )
         self.wait_for(f"!!({element})")
         self.evaluate(f"({element}).click()")
+
+    def click_with_mouse(self, selector: str) -> None:
+        """Click the first element that a CSS selector matches as a user does, who may also select and copy."""
+        element = f"document.querySelector({json.dumps(selector)})"
+        self.evaluate(f"{element}.scrollIntoView({{block: 'center'}})")
+        box = self.evaluate(f"{element}.getClientRects()[0].toJSON()")
+        position = {"x": box["x"] + box["width"] / 2, "y": box["y"] + box["height"] / 2}
+        for event in ("mousePressed", "mouseReleased"):
+            self._command("Input.dispatchMouseEvent", type=event, button="left", clickCount=1, **position)
+
+    def press(self, key: str, *, control: bool = False) -> None:
+        """Press a letter, or one of `_KEY_CODES`."""
+        code = _KEY_CODES.get(key) or ord(key.upper())
+        event = {"key": key, "windowsVirtualKeyCode": code, "modifiers": _CONTROL if control else 0}
+        self._command("Input.dispatchKeyEvent", type="keyDown", text=_KEY_TEXTS.get(key, ""), **event)
+        self._command("Input.dispatchKeyEvent", type="keyUp", **event)
+
+    def type(self, text: str) -> None:
+        """Type into the field that has the focus."""
+        self._command("Input.insertText", text=text)
+
+    def paste(self) -> str:
+        """Return what Ctrl+V puts into an empty field of the first page."""
+        self.evaluate(
+            "(field = document.querySelector('#first').appendChild(document.createElement('textarea'))).focus()"
+        )
+        self.press("v", control=True)
+        return str(self.evaluate("field.remove(), field.value"))
 
     def picture(self) -> bytes:
         """A PNG of what is visible."""

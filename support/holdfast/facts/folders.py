@@ -12,6 +12,7 @@ from holdfast.base.paths import workspace_dir
 RUN_DIR_VARIABLE = "HOLDFAST_RUN_DIR"
 JUNIT_FILE = "TESTS-holdfast.xml"  # CI looks for TESTS-*.xml where behave is used
 _TIMESTAMP_FORMAT = "%Y%m%dT%H%M%SZ"  # a run folder's name starts with this
+_INTERRUPTED = "interrupted"
 
 
 def reports_dir() -> Path:
@@ -81,6 +82,17 @@ def unfinished_marker_file(run_dir: Path) -> Path:
 def watch_marker_file(run_dir: Path) -> Path:
     """Return the path of the file that exists if the run was one of `holdfast watch`."""
     return run_dir / ".watch"
+
+
+def mark_watch_interrupted(run_dir: Path) -> None:
+    """Record that a signal has interrupted the watch. Its scenarios may reach their verdicts all the same."""
+    watch_marker_file(run_dir).write_text(_INTERRUPTED, encoding="utf-8")
+
+
+def was_watch_interrupted(run_dir: Path) -> bool:
+    """Return whether the run is a watch that a signal has interrupted."""
+    marker = watch_marker_file(run_dir)
+    return marker.exists() and marker.read_text(encoding="utf-8") == _INTERRUPTED
 
 
 def watch_features_dir() -> Path:

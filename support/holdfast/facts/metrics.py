@@ -11,6 +11,7 @@ from pathlib import Path
 from holdfast.facts.attach import attach_json
 
 LATENCY_ATTACHMENT = "How long answers took"
+NORMAL = "in normal operation"  # the phase before the first fault or change
 USAGE_FILE = "use.json"  # beside the results of a run
 
 

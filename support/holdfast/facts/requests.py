@@ -9,7 +9,7 @@ from typing import Any
 
 from holdfast.facts.attach import attach_json, read_attached
 
-_ATTACHMENT_NAME = "Requests during the change"
+REQUESTS_ATTACHMENT = "Requests during the change"
 
 
 @dataclass(frozen=True, slots=True)
@@ -27,21 +27,19 @@ class RequestFigures:
         """Describe the failed requests, such as "3 of 1,200"."""
         counts = f"{self.failed:,} of {self.sent:,}"
         if self.failed_at_full_rate > self.failed:
-            return f"{counts} (about {self.failed_at_full_rate:,} would have failed at the full rate)"
+            return f"{counts} (about {self.failed_at_full_rate:,} if holdfast had not slowed down)"
         return counts
 
     def describe_latency(self) -> str:
-        """Describe the percentiles, such as "p50 12 ms, p95 40 ms, p99 85 ms"."""
-        percentiles = {"p50": self.p50_s, "p95": self.p95_s, "p99": self.p99_s}
-        texts = [f"{name} {seconds * 1000:.0f} ms" for name, seconds in percentiles.items() if seconds is not None]
-        return ", ".join(texts) or "no request succeeded"
+        """Describe the percentile that a watch can limit, such as "95 % within 40 ms"."""
+        return "no request succeeded" if self.p95_s is None else f"95 % within {self.p95_s * 1000:,.0f} ms"
 
     def attach(self) -> None:
         """Attach the figures to the running step."""
-        attach_json(_ATTACHMENT_NAME, asdict(self))
+        attach_json(REQUESTS_ATTACHMENT, asdict(self))
 
 
 def requests_of(raw_result: Mapping[str, Any], results: Path) -> RequestFigures | None:
     """Return the figures in an Allure result, or None if it has none."""
-    fields = next(read_attached(raw_result, results, _ATTACHMENT_NAME), None)
+    fields = next(read_attached(raw_result, results, REQUESTS_ATTACHMENT), None)
     return RequestFigures(**fields) if fields else None

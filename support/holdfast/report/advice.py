@@ -6,6 +6,8 @@ from dataclasses import replace
 
 from holdfast.base.explanation import Advice, Explanation, Suggestion
 
+IN_THE_REPORT = "in the report: "  # begins a suggestion that names attachments
+
 
 def add_advice(explanation: Explanation, advice: Advice) -> Explanation:
     """Add advice after any that the explanation has. A new change replaces an earlier one for the same findings."""

@@ -32,6 +32,7 @@ _MAX_SCENARIOS = 5000  # stored in addition to those of the current run; the lea
 _MIN_RATIO = 1.25
 _MIN_DIFFERENCE_S = 0.5
 _STATUS_CHANGE_LABELS = {"failed": "Newly broken", "broken": "Newly inconclusive", "passed": "Kept again"}
+_STATUS_CHANGE_TITLES = {"failed": "Newly failed", "broken": "Newly inconclusive", "passed": "Passed again"}
 
 
 class _LaterFormat(Exception):
@@ -70,6 +71,14 @@ class ResultChange:
     worse: bool
     result: ScenarioResult
     previous_run_ms: int  # when the previous run began, in milliseconds since 1970
+    new_status: str = ""  # the Allure status, if that is what has changed
+
+    @property
+    def title(self) -> str:
+        """The change for a page that has the scenario's message already."""
+        if not self.new_status:
+            return self.message
+        return f"{_STATUS_CHANGE_TITLES[self.new_status]}: {self.result.name}"
 
     @property
     def previous_run_date(self) -> str:
@@ -212,7 +221,7 @@ def _find_changes(
             ids = f" ({', '.join(changed)})" if any(changed) else ""
             headline = part.first_line.removeprefix("Inconclusive: ") or result.name
             message = f"{_STATUS_CHANGE_LABELS[part.status]}{ids}: {headline}"
-            yield ResultChange(message, part.status != "passed", result, previous.run_start_ms)
+            yield ResultChange(message, part.status != "passed", result, previous.run_start_ms, part.status)
     for prefix, outage, previous_outage in _pair_outages(previous, current):
         duration, previous_duration = format_outage_duration(outage), format_outage_duration(previous_outage)
         lengths = f"when {fault}: {prefix}{duration}, last time {previous_duration}"

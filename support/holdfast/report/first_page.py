@@ -9,22 +9,22 @@ import re
 from collections.abc import Callable, Iterator, Sequence
 from datetime import UTC, datetime
 
-from holdfast.base.terminal import format_elapsed
 from holdfast.facts.outages import format_outage_duration
 from holdfast.report.changes import RunComparison
-from holdfast.report.issues import shortened, shown_issues
+from holdfast.report.earlier_runs import EarlierRun
+from holdfast.report.issues import shortened
 from holdfast.report.model import (
-    VERDICT_SYMBOLS,
+    VERDICT_BY_STATUS,
     PromiseReport,
-    PromiseVerdict,
     RunReport,
 )
 from holdfast.report.outages import format_utc_date
+from holdfast.report.page.behaviour import SCRIPT
+from holdfast.report.page.header import HISTORY_ID, render_header
 from holdfast.report.page.issue_cards import render_cards, render_overview
 from holdfast.report.page.markup import (
     bullets,
     code_block,
-    css_class_of,
     escape_target_name,
     escape_text,
     folded,
@@ -33,42 +33,29 @@ from holdfast.report.page.markup import (
     render_promise_ids,
     section,
     small,
+    status_badge,
     table,
     verdict_badge,
 )
 from holdfast.report.page.matrix import render_matrices
 from holdfast.report.page.scenarios import render_other_passes, render_survived_faults
 from holdfast.report.page.scripts import render_scripts
-from holdfast.report.page.style import STYLE
-from holdfast.report.watch_figures import FIGURE_NAMES, watch_rows
-lazy from holdfast.facts.metrics import LatencyStats, RunUsage
+from holdfast.report.page.style import STYLE, VIEWPORT
+from holdfast.report.verdict import STATUS_LABELS
+from holdfast.report.watch_figures import FIGURE_NAMES, figures_of, watched_checks
+lazy from holdfast.facts.metrics import NORMAL, LatencyStats, RunUsage
 lazy from holdfast.report.page import fault_impact, measurements
 
-# Allure changes the URL without a `hashchange` event, so only this page's links and going back show or hide the page.
-# The page has a fragment of its own, because Allure replaces an empty one.
-_SCRIPT = """
-if(!location.hash)history.replaceState(null,'','#summary');
-const first=()=>document.documentElement.classList.toggle('first',location.hash==='#summary');
-addEventListener('hashchange',first);first();
-document.querySelectorAll('#first [data-card]').forEach(button=>
-button.onclick=()=>document.getElementById(button.dataset.card).scrollIntoView());
-addEventListener('beforeprint',()=>document.querySelectorAll('#first details').forEach(fold=>fold.open=true))
-"""
-_LINKS = (
-    '<a href="#/">All results and evidence</a>',
-    '<a href="#/charts">Earlier runs</a>',
-    '<a href="catalogue.html">Catalogue of promises</a>',
-)
 _NEAR_LIMIT_RATIO = 0.8  # an outage that exceeds this fraction of its limit gets a recommendation
 _FORMULA = re.compile(r" \([^()]* \+ [^()]*\)$")  # how a recovery time adds up; the attachments show it
 _NOT_RECORDED = "not recorded"
 _PARTIAL_RUN_NOTE = """Not every check was selected. A full run adds those that fit this platform, skips the others,
 and injects faults."""
-_VERDICT_LEGEND = """<b>Kept</b>: every check of the promise passed. <b>Partly checked</b>: those that ran passed;
-others did not run. <b>Broken</b>: a check showed that it does not hold. <b>Inconclusive</b>: a check could not tell.
-<b>Skipped</b> and <b>not run</b>: nothing was checked."""
-_DISCLAIMER = """This report records what was observed in one run, on this system, under these failures. It is no
-certificate, and it does not state that any law, standard or contract is complied with."""
+_LEGEND = """<p class="soft"><b>Kept</b>: every check of the promise passed. <b>Partly checked</b>: those that ran
+passed; others did not run. <b>Broken</b>: a check showed that it does not hold. <b>Inconclusive</b>: a check could not
+tell. <b>Skipped</b> and <b>not run</b>: nothing was checked.</p>"""
+_DISCLAIMER = """<p class="soft">This report records what was observed in one run, on this system, under these failures.
+It is no certificate, and it does not state that any law, standard or contract is complied with.</p>"""
 
 
 def render(
@@ -76,71 +63,95 @@ def render(
     changes: RunComparison | None = None,
     latencies: Sequence[LatencyStats] = (),
     usage: RunUsage | None = None,
+    earlier_runs: Sequence[EarlierRun] = (),
 ) -> str:
     """Return the first page as an HTML fragment to insert into the body of the Allure report."""
     changes = changes or RunComparison()
-    issues = shown_issues(run.verdict)
-    parts = [
-        _render_header(run),
-        section("During the change", [_render_watch(run)]),
-        render_overview(run, issues),
-        *render_cards(run, issues, "failed"),
-        *render_cards(run, issues, "broken"),
-        section("Notes", [bullets(map(render_message, run.caveats))]),
-        section("What passed", [render_survived_faults(run), render_other_passes(run)]),
-        section("Test scripts", _render_per_target(run, lambda subject: render_scripts(run, subject))),
-        section("Downtime of each fault", _render_downtime(run, changes)),
-        section("Restore of the backup: time and data loss", [measurements.render_restores(run)]),
-        section("What has changed since the last run", [_render_changes(run, changes)]),
-        section("Recommendations", _render_recommendations(run)),
-        section("What was skipped, and why", _render_per_target(run, lambda subject: _render_skipped(run, subject))),
-        section("Coverage", _render_per_target(run, lambda subject: _render_coverage(run, subject))),
-        section("Response times", [measurements.render_latencies(latencies)]),
+    issues = run.issues
+    cards = [*render_cards(run, issues, "failed"), *render_cards(run, issues, "broken")]
+    notes = section("Notes", [bullets(map(render_message, run.notes))])
+    passes = section("What passed", [render_survived_faults(run), render_other_passes(run)])
+    history = (
+        f'<div id="{HISTORY_ID}">{section("What has changed since the last run", [_render_changes(run, changes)])}'
+        f"{section('Earlier runs', [_render_earlier_runs(earlier_runs)])}</div>"
+    )
+    if run.is_watch:
+        # The table of the watch has the response times during the change. These merge traffic, and would differ.
+        baseline = [stats for stats in latencies if stats.when == NORMAL]
+        parts = [
+            section("During the change", [_render_watch(run)]),
+            notes,
+            section("What went wrong", cards),
+            passes,
+            section("Downtime in detail", _render_impact_tables(run, changes)),
+            history,
+            section("Response times before the change", [measurements.render_latencies(baseline)] if baseline else []),
+        ]
+    else:
+        parts = [
+            render_overview(run, issues),
+            *cards,
+            notes,
+            passes,
+            section("Test scripts", _render_per_target(run, lambda subject: render_scripts(run, subject))),
+            section("Downtime of each fault", _render_impact_tables(run, changes) or [_explain_no_downtime(run)]),
+            section("Restore of the backup: time and data loss", [measurements.render_restores(run)]),
+            history,
+            section("Recommendations", _render_recommendations(run)),
+            section(
+                "What was skipped, and why", _render_per_target(run, lambda subject: _render_skipped(run, subject))
+            ),
+            section("Coverage", [*_render_per_target(run, lambda subject: _render_coverage(run, subject)), _LEGEND]),
+            section("Response times", [measurements.render_latencies(latencies)]),
+        ]
+    parts += [
         section("CPU and memory", [measurements.render_usage(usage or RunUsage())]),
-        section(
-            "About this run",
-            [_render_run_details(run), f'<p class="soft">{_VERDICT_LEGEND}</p>', f'<p class="soft">{_DISCLAIMER}</p>'],
-        ),
+        section("About this run", [_render_run_details(run), _render_inferences(run), _DISCLAIMER]),
     ]
-    show_first_page = "document.documentElement.classList.add('first')"
     return (
-        f'<style>{STYLE}</style><a id="to-first" href="#summary" onclick="{show_first_page}">First page</a>'
-        f'<main id="first"><div>{"".join(parts)}</div></main><script>{_SCRIPT}</script>'
+        f'<style>{STYLE}</style><a id="to-first" href="#summary">First page</a>'
+        f'<main id="first" tabindex="-1"><div>{render_header(run)}{"".join(parts)}</div></main>'
+        f"<script>{SCRIPT}</script>"
     )
 
 
-def render_without_results(reason: str) -> str:
+def render_without_results(reason: str, headline: str = "") -> str:
     """Return a complete HTML page that explains why a run has checked nothing."""
     return (
         '<!doctype html><html lang="en" class="first"><meta charset="utf-8"><title>Nothing was checked</title>'
-        f'<meta name="viewport" content="width=device-width"><style>{STYLE}</style>'
-        f'<main id="first"><div><h1>This run has no results</h1><p>{escape_text(reason)}</p></div></main></html>'
-    )
-
-
-def _render_header(run: RunReport) -> str:
-    """Render the top of the page: the date, the links, the verdict on what was run, and below it the coverage."""
-    outcome = run.verdict.outcome
-    verdict: PromiseVerdict = "not run" if outcome == "not checked" else outcome
-    profiles = dict.fromkeys(subject.profile for subject in run.subjects.values())
-    byline = ["<b>holdfast</b>", escape_text(", ".join(profiles))]
-    if run.started and run.ended:
-        byline += [format_utc_date(run.started), format_elapsed((run.ended - run.started).total_seconds())]
-    notices = "".join(f"<p>{render_message(stop)}.</p>" for stop in run.verdict.stop_messages)
-    for command in run.team_commands:
-        notices += f"<p><b>{escape_text(str(command))}</b>{small(escape_text(command.command_line))}</p>"
-    if run.rerun_notice:
-        notices += f"<p><b>{run.rerun_notice}</b></p>"
-    return (
-        f'<div class="top"><p>{" · ".join(filter(None, byline))}</p><nav>{"".join(_LINKS)}</nav></div>'
-        f'<div class="verdict"><h1 class="{css_class_of(verdict)}"><i aria-hidden="true">{VERDICT_SYMBOLS[verdict]}</i>'
-        f"{run.verdict.headline}</h1>{small(run.verdict.coverage)}</div>{notices}"
+        f'{VIEWPORT}<style>{STYLE}</style><main id="first"><div><h1>{headline or "This run has no results"}</h1>'
+        f"<p>{escape_text(reason)}</p></div></main></html>"
     )
 
 
 def _render_watch(run: RunReport) -> str:
-    """Render the figures of a watch, or nothing for another run."""
-    return table("numbers", ("Traffic", *FIGURE_NAMES), [list(map(escape_text, row)) for row in watch_rows(run)])
+    """Render a table with the figures of each scenario of a watch."""
+    rows = []
+    for title, check in watched_checks(run).items():
+        _, *figures = figures_of(check).values()
+        rows.append([link(check.result, escape_text(title)), status_badge(check.result), *map(escape_text, figures)])
+    return table("watch", ("Check", *FIGURE_NAMES), rows)
+
+
+def _render_earlier_runs(runs: Sequence[EarlierRun]) -> str:
+    """Render how many scenarios of each earlier run have passed, failed or were inconclusive."""
+    rows = []
+    for run in runs:
+        counts = []
+        for status, label in STATUS_LABELS.items():
+            if count := run.statuses[status]:
+                counts.append(verdict_badge(VERDICT_BY_STATUS[status], count, label))
+        rows.append((format_utc_date(run.started), escape_text(run.name), f'<p class="counts">{"".join(counts)}</p>'))
+    return table("runs", ("Began", "Tested", "Scenarios"), rows)
+
+
+def _render_inferences(run: RunReport) -> str:
+    """Render what the verdicts rely on although it was not measured."""
+    items = []
+    for check in run.checks:
+        origin = small(escape_text(check.result.name))
+        items += [escape_text(str(inference)) + origin for inference in check.inferences]
+    return folded("What was inferred, and not measured", bullets(items))
 
 
 def _render_coverage(run: RunReport, subject: str) -> str:
@@ -166,13 +177,18 @@ def _render_per_target(run: RunReport, render_target: Callable[[str], str]) -> l
     return blocks
 
 
-def _render_downtime(run: RunReport, changes: RunComparison) -> list[str]:
-    """Render the downtime table of each target, or the reason why no downtime was measured."""
-    if tables := _render_per_target(run, lambda subject: fault_impact.render_impact_table(run, subject, changes)):
-        return [f'<p class="soft">{fault_impact.MEASUREMENT_NOTE}</p>', *tables]
+def _render_impact_tables(run: RunReport, changes: RunComparison) -> list[str]:
+    """Render the downtime table of each target, or nothing if no downtime was measured."""
+    tables = _render_per_target(run, lambda subject: fault_impact.render_impact_table(run, subject, changes))
+    return [f'<p class="soft">{fault_impact.MEASUREMENT_NOTE}</p>', *tables] if tables else []
+
+
+def _explain_no_downtime(run: RunReport) -> str:
+    if any(check.doubtful_outages for check in run.checks):
+        return "<p>Inconclusive: the scenarios above say what was seen.</p>"
     if any(result.is_disruptive for result in run.verdict.checks):
-        return ["<p>Not measured: no customers were observed through a failure in this run.</p>"]
-    return ["<p>Not measured: no fault was injected in this run.</p>"]
+        return "<p>Not measured: no customers were observed through a failure in this run.</p>"
+    return "<p>Not measured: no fault was injected in this run.</p>"
 
 
 def _render_changes(run: RunReport, changes: RunComparison) -> str:
@@ -181,7 +197,7 @@ def _render_changes(run: RunReport, changes: RunComparison) -> str:
     for change in changes.differences:
         target = f", of {run.target_name_of(change.result)}" if len(run.subjects) > 1 else ""
         baseline = small(escape_text(f"Compared with {change.previous_run_date}{target}"))
-        items.append(link(change.result, escape_text(shortened(change.message))) + baseline)
+        items.append(link(change.result, escape_text(change.title)) + baseline)
     for check in run.checks:
         if not check.failed_attempts:
             continue
@@ -194,7 +210,7 @@ def _render_changes(run: RunReport, changes: RunComparison) -> str:
             ended = format_utc_date(datetime.fromtimestamp(attempt.stop / 1000, UTC))
             item += small(render_message(shortened(f"{ended}: {attempt.first_line}")))
         items.append(item)
-    return bullets(items) or f"<p>{escape_text(changes.no_changes_message)}</p>"
+    return bullets(dict.fromkeys(items)) or f"<p>{escape_text(changes.no_changes_message)}</p>"
 
 
 def _render_recommendations(run: RunReport) -> Iterator[str]:
@@ -238,14 +254,25 @@ def _render_skipped(run: RunReport, subject: str) -> str:
 
 def _render_promises(run: RunReport, subject: str) -> str:
     """Render a table of one target's promises, with their limits and verdicts."""
-    rows = [_promise_cells(report) for report in run.promises if report.subject.id == subject]
+    rows = [_promise_cells(run, report) for report in run.promises if report.subject.id == subject]
     return table("promises", ("Promise", "Limit", "Verdict"), rows)
 
 
-def _promise_cells(report: PromiseReport) -> Sequence[str]:
+def _measured_limits(run: RunReport, report: PromiseReport) -> str:
+    """Describe the limits on downtime that the steps of a promise's scenarios have checked."""
+    uuids = {result.uuid for result in report.judged.results}
+    limits = set()
+    for fault_outage in run.outages:
+        belongs = fault_outage.result.uuid in uuids and fault_outage.promise in ("", report.promise.id)
+        if belongs and fault_outage.outage.promised is not None:
+            limits.add(fault_outage.outage.promised)
+    return ", ".join(f"{limit:g} s" for limit in sorted(limits))
+
+
+def _promise_cells(run: RunReport, report: PromiseReport) -> Sequence[str]:
     """Return the HTML cells of a promise's table row: its title, its limit and its verdict."""
     promise = report.promise
-    limit = escape_text(promise.shown_limit)
+    limit = escape_text(promise.shown_limit or _measured_limits(run, report))
     if report.overridden_limits:
         default_limit = small(f"Default: {limit}") if limit else ""
         agreed_limit = escape_text(f"Set by the profile: {report.overridden_limits}.")

@@ -19,7 +19,7 @@ from holdfast.base.explanation import (
     Suggestion,
 )
 from holdfast.report.advice import refer_back
-from holdfast.report.verdict import RunVerdict, ScenarioResult
+from holdfast.report.verdict import RED, RunVerdict, ScenarioResult
 lazy from holdfast.findings.rules import SLOW_FAILOVER
 
 _LINE_LENGTH = 400  # the result has the whole message
@@ -29,7 +29,7 @@ _MAX_MEANWHILE = 2
 
 @dataclass(frozen=True, slots=True)
 class Issue:
-    """The failed or inconclusive results of one target that have the same explanation."""
+    """The failed or inconclusive results that have the same explanation."""
 
     headline: str
     reasons: Sequence[Detail]  # the most useful causes or observations, each shortened to a line
@@ -38,6 +38,14 @@ class Issue:
     # A card shows these two apart.
     likely_causes: Sequence[str] = ()  # diagnosed causes, and the settings that the check has blamed
     symptoms: Sequence[str] = ()  # what else it has observed
+    meanwhile: Sequence[str] = ()  # what happened at the same time, and may be unrelated
+
+    @property
+    def lines(self) -> list[str]:
+        """The causes or observations, followed by what happened at the same time."""
+        reasons = [reason for reason in self.reasons if reason.label != MEANWHILE]
+        coincidences = [_fit_on_one_line(Detail(MEANWHILE, event)) for event in self.meanwhile]
+        return [reason.inline() for reason in (*reasons, *coincidences)]
 
     @property
     def causes(self) -> list[str]:
@@ -45,22 +53,24 @@ class Issue:
         return [reason.inline() for reason in self.reasons]
 
 
-def issues_with_status(verdict: RunVerdict, status: str) -> list[Issue]:
+def issues_with_status(verdict: RunVerdict, status: str, *, across_targets: bool = False) -> list[Issue]:
     """Group the results that have this Allure status by target and explanation. Issues with a known fix come first."""
     groups: dict[tuple[str, str], list[ScenarioResult]] = {}
     for result in (*verdict.split_results, *verdict.other_errors):
         if result.status == status:
             explanation = result.explanation
             without_proof = replace(explanation, advice=replace(explanation.advice, prove=""))  # it names the scenario
-            groups.setdefault((result.subject, str(without_proof)), []).append(result)
+            target = "" if across_targets else result.subject
+            groups.setdefault((target, str(without_proof)), []).append(result)
     return sorted(map(_build_issue, groups.values()), key=lambda issue: not issue.advice.changes)
 
 
-def shown_issues(verdict: RunVerdict) -> list[Issue]:
+def shown_issues(verdict: RunVerdict, *, across_targets: bool = False) -> list[Issue]:
     """Return all issues for display, broken promises first. A repeated fix only refers to its first mention."""
     ordered = []
     shown_changes: set[Suggestion] = set()
-    for issue in (*issues_with_status(verdict, "failed"), *issues_with_status(verdict, "broken")):
+    failed, inconclusive = (issues_with_status(verdict, status, across_targets=across_targets) for status in RED)
+    for issue in (*failed, *inconclusive):
         changes = []
         for change in issue.advice.changes:
             changes.append(refer_back(change, "above") if change in shown_changes else change)
@@ -71,9 +81,12 @@ def shown_issues(verdict: RunVerdict) -> list[Issue]:
 
 
 def shortened(line: str, length: int = _LINE_LENGTH) -> str:
-    """Cut a line between words if it is too long for a page."""
+    """Cut a line that is too long for a page: after a sentence if that keeps half of it, or else between words."""
     if len(line) <= length:
         return line
+    sentences, _, _ = line[:length].rpartition(". ")
+    if len(sentences) >= length / 2:
+        return f"{sentences}."
     ellipsis = " ..."
     return line[: length - len(ellipsis)].rsplit(" ", 1)[0] + ellipsis
 
@@ -99,8 +112,9 @@ def _build_issue(results: Sequence[ScenarioResult]) -> Issue:
         list(reasons),
         results,
         advice,
-        likely_causes=[shortened(cause) for cause in causes],
+        likely_causes=causes,
         symptoms=[shortened(symptom) for symptom in symptoms],
+        meanwhile=explanation.meanwhile,
     )
 
 

@@ -24,9 +24,11 @@ from holdfast.base.errors import Refusal, full_messages_of
 from holdfast.base.explanation import Advice, Explanation
 from holdfast.base.files import write_atomically
 from holdfast.base.shortening import FULL_MESSAGE_ATTACHMENT
-from holdfast.facts.caveats import attach_caveat
+from holdfast.facts.caveats import CAVEAT_ATTACHMENT, attach_caveat
 from holdfast.facts.folders import results_dir
+from holdfast.facts.outages import JUDGED_ATTACHMENT
 from holdfast.facts.redaction import redact, redact_bytes
+from holdfast.facts.requests import REQUESTS_ATTACHMENT
 from holdfast.report.feature_text import redact_result
 from holdfast.report.labels import (
     REQUIREMENT_LABEL,
@@ -75,6 +77,7 @@ lazy from holdfast.report.verdict import PROMISE_PARAMETER, RED, RERUN_COMMAND_L
 _BINARY_SUFFIXES = frozenset({".png", ".jpg", ".jpeg", ".gif", ".webp", ".webm", ".mp4", ".gz", ".zip", ".pdf"})
 # A failed scenario keeps a few screens of captured output. Anything longer belongs in an attachment.
 _MAX_OUTPUT_CHARS = 20_000
+_SHOWN_ELSEWHERE = ("text", "table", JUDGED_ATTACHMENT, REQUESTS_ATTACHMENT, CAVEAT_ATTACHMENT)
 _KEY_DIAGNOSTICS = ("events, in order", "pods")  # among the diagnostics that every failed scenario has
 
 
@@ -365,10 +368,13 @@ def _apply_advice(result: TestResult, outcome: AllureOutcome, advice: Mapping[st
 
 
 def _useful_attachments(result: TestResult, steps: Iterable[Any]) -> list[str]:
-    """Return the names of the attachments to point a reader to: those of these steps, then the events and pods."""
+    """Return the names of the attachments to point a reader to: those of these steps, then the events and pods.
+
+    The recorded figures are left out: the report shows them in words.
+    """
     names: list[str] = []
     for step in steps:
-        names.extend(attachment.name for attachment in step.attachments if attachment.name not in ("text", "table"))
+        names.extend(attachment.name for attachment in step.attachments if attachment.name not in _SHOWN_ELSEWHERE)
     names.extend(attachment.name for attachment in result.attachments if attachment.name in _KEY_DIAGNOSTICS)
     return names
 

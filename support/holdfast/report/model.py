@@ -12,14 +12,17 @@ from typing import Literal, get_args
 from holdfast.base.catalogue import Promise, promises
 from holdfast.base.english import counted
 from holdfast.facts.commands import CommandRecord, read_commands
+from holdfast.facts.folders import was_watch_interrupted, watch_marker_file
 from holdfast.facts.inferences import Inference, read_inferences
+from holdfast.facts.outages import PublishedOutage
 from holdfast.facts.requests import RequestFigures, requests_of
 from holdfast.facts.restores import RestoreMeasurement, restores_of
 from holdfast.facts.timeline import FaultTimeline
 from holdfast.facts.writes import WriteCounts, has_inconclusive_read_back, writes_of
 from holdfast.report.caveats import read_caveats
 from holdfast.report.environment import FULL_RUN_COMMAND_PROPERTY, IMAGES_PROPERTY_PREFIX, read_environment
-from holdfast.report.outages import FaultOutage, describe_faults, fault_outages_of, format_utc_date
+from holdfast.report.issues import Issue, shown_issues
+from holdfast.report.outages import FaultOutage, describe_faults, doubtful_outages_of, fault_outages_of, format_utc_date
 from holdfast.report.subjects import ReportTarget
 from holdfast.report.timeline.storage import charts_of, timeline_of
 from holdfast.report.verdict import (
@@ -64,6 +67,7 @@ class ScenarioReport:
     charts: Sequence[Path] = ()  # SVG files to show in place of a timeline
     requests: RequestFigures | None = None  # only a watch records them
     writes_inconclusive: bool = False  # only a watch records that
+    doubtful_outages: Sequence[PublishedOutage] = ()  # seen, but their measurement is inconclusive
 
     @property
     def has_timeline(self) -> bool:
@@ -116,6 +120,24 @@ class RunReport:
     context: str = ""  # of the kubeconfig
     command: str = ""  # runs all scenarios against this platform; empty if it was not recorded
     team_commands: Sequence[CommandRecord] = ()
+    is_watch: bool = False
+    was_interrupted: bool = False  # only a watch records that
+
+    @property
+    def issues(self) -> list[Issue]:
+        """The issues to show. The targets of a watch share one change, so they share an issue too.
+
+        A failed command is no issue, because it has a line of its own.
+        """
+        command_lines = {str(command) for command in self.team_commands}
+        issues = shown_issues(self.verdict, across_targets=self.is_watch)
+        return [issue for issue in issues if issue.headline not in command_lines]
+
+    @property
+    def notes(self) -> list[str]:
+        """The caveats to show beside the issues, which are those that no issue states already."""
+        headlines = {issue.headline for issue in self.issues}
+        return [caveat for caveat in self.caveats if caveat not in headlines]
 
     @property
     def started(self) -> datetime | None:
@@ -197,6 +219,8 @@ class RunReport:
         target = self.subjects.get(result.subject)
         if target is None:
             return ""
+        if self.is_watch and not target.entry:
+            return target.profile
         if result.user_location and result.feature and not target.entry:
             has_several_profiles = any(other.profile != target.profile for other in self.subjects.values())
             return f"{result.feature} ({target.profile})" if has_several_profiles else result.feature
@@ -263,25 +287,38 @@ def restore_rows(run: RunReport) -> list[Sequence[str]]:
 def read_run(results: Path, verdict: RunVerdict) -> RunReport:
     """Build the `RunReport` from a results folder. `verdict` is what `judge` has returned for the same results."""
     failed_attempts = read_failed_attempts(results)
+    caveats = read_caveats(results)
     checks = []
     for raw_result in read_raw_results(results):
         result = parse_result(raw_result)
+        outages = fault_outages_of(raw_result, results)
         check = ScenarioReport(
             result,
             fault=describe_faults(raw_result),
-            outages=fault_outages_of(raw_result, results),
+            outages=outages,
+            doubtful_outages=doubtful_outages_of(raw_result, results, outages),
             writes=writes_of(raw_result, results),
             failed_attempts=failed_attempts.get(result.history_id, ()),
             restores=restores_of(raw_result, results),
             inferences=read_inferences(raw_result, results),
-            timeline=timeline_of(raw_result, results),
+            timeline=_without_notes(timeline_of(raw_result, results), caveats),
             requests=requests_of(raw_result, results),
             writes_inconclusive=has_inconclusive_read_back(raw_result, results),
             charts=charts_of(raw_result, results),
         )
         checks.append(check)
     run = build_run_report(verdict, checks, read_environment(results), _promises_with(check.result for check in checks))
-    return replace(run, caveats=read_caveats(results), team_commands=read_commands(results))
+    return replace(
+        run,
+        caveats=caveats,
+        team_commands=read_commands(results),
+        is_watch=watch_marker_file(results.parent).exists(),
+        was_interrupted=was_watch_interrupted(results.parent),
+    )
+
+
+def _without_notes(timeline: FaultTimeline | None, notes: Sequence[str]) -> FaultTimeline | None:
+    return timeline and replace(timeline, notes=[note for note in timeline.notes if note not in notes])
 
 
 def _promises_with(results: Iterable[ScenarioResult]) -> dict[str, Promise]:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import datetime
 from pathlib import Path
 from typing import Any, Literal
@@ -19,10 +19,12 @@ from holdfast.facts.outages import (
     verdict_of_bounds,
 )
 from holdfast.report.labels import STABLE_TEXT_PARAMETER
+from holdfast.report.stored_explanation import explanation_in
 from holdfast.report.verdict import ScenarioResult, parse_result, promises_of_step, read_raw_results
 from holdfast.verdicts.evidence import excluded_failure_rate
 
 DOWNTIME = "Downtime"  # the label of an outage's line on the console and in the report
+OUTAGE_VERDICT_LABELS = {"kept": "within the limit", "broken": "over the limit", "not known": "inconclusive"}
 
 
 @dataclass(frozen=True, slots=True)
@@ -38,7 +40,8 @@ class FaultOutage:
     @property
     def description_with_endpoint(self) -> str:
         """The description of the fault, followed by the endpoint if several were measured."""
-        return f"{self.description}: {self.outage.who}" if self.outage.one_of_several else self.description
+        description = self.fault + _shown_suffix(self.outage)
+        return f"{description}: {self.outage.who}" if self.outage.one_of_several else description
 
     @property
     def verdict(self) -> Literal["kept", "broken", "not known"] | None:
@@ -114,6 +117,24 @@ def fault_outages_of(raw_result: Mapping[str, Any], results: Path) -> list[Fault
     return fault_outages
 
 
+def doubtful_outages_of(
+    raw_result: Mapping[str, Any], results: Path, valid: Sequence[FaultOutage]
+) -> list[PublishedOutage]:
+    """Return the outages that an inconclusive scenario has seen on endpoints without a `valid` measurement.
+
+    A reader must learn of them, but they have no verdict, and stay out of the exports and the trends.
+    """
+    if explanation_in(raw_result).stop:
+        return []
+    judged = [PublishedOutage(**fields) for fields in read_attached(raw_result, results, JUDGED_ATTACHMENT)]
+    measured_endpoints = {fault_outage.outage.who for fault_outage in valid}
+    doubtful = []
+    for outage in (*judged, *_read_observed_outages(raw_result, results)):
+        if not outage.is_pause and outage.who not in measured_endpoints:
+            doubtful.append(replace(outage, promised=None))
+    return list(dict.fromkeys(doubtful))
+
+
 def describe_faults(raw_result: Mapping[str, Any]) -> str:
     """Describe a scenario's faults with the text of its When steps. Return "" if it is skipped or not disruptive."""
     result = parse_result(raw_result)
@@ -172,6 +193,10 @@ def _outage_suffix(outage: PublishedOutage) -> str:
     return f" (after {outage.after})" if outage.after else ""
 
 
+def _shown_suffix(outage: PublishedOutage) -> str:
+    return " (slow again)" if outage.another and outage.is_stall else _outage_suffix(outage)
+
+
 def _without_duplicates(judged: Sequence[tuple[str, PublishedOutage]]) -> list[tuple[str, PublishedOutage]]:
     """Remove repeated (fault, outage) pairs, preferring an outage with a limit to the same one without.
 
@@ -195,8 +220,8 @@ def _read_observed_outages(raw_result: Mapping[str, Any], results: Path) -> Iter
 
 
 def format_outage_limit(outage: PublishedOutage) -> str:
-    """Format an outage's limit, such as "promised 30 s"."""
-    return "no time limit" if outage.promised is None else f"promised {outage.promised:g} s"
+    """Format an outage's limit as an addition to its duration, such as ", promised 30 s". Empty if it has none."""
+    return "" if outage.promised is None else f", promised {outage.promised:g} s"
 
 
 def format_utc_date(moment: datetime) -> str:
@@ -207,7 +232,5 @@ def format_utc_date(moment: datetime) -> str:
 def outage_console_line(fault_outage: FaultOutage) -> str:
     """Return the line that the console prints for an outage, below its scenario."""
     outage = fault_outage.outage
-    downtime = f"{outage.who}{_outage_suffix(outage)}: {describe_outage(outage, 'down for ')}"
-    if outage.promised is not None:
-        downtime += f", promised {outage.promised:g} s"
-    return labelled(DOWNTIME, "; ".join([downtime, *fault_outage.remarks]))
+    downtime = f"{outage.who}{_shown_suffix(outage)}: {describe_outage(outage, 'down for ')}"
+    return labelled(DOWNTIME, "; ".join([downtime + format_outage_limit(outage), *fault_outage.remarks]))

@@ -35,7 +35,7 @@ from holdfast.base.explanation import (
 )
 from holdfast.base.shortening import merge_complaints
 from holdfast.facts.redaction import redact
-from holdfast.report.advice import add_advice
+from holdfast.report.advice import IN_THE_REPORT, add_advice
 from holdfast.report.stored_explanation import redact_explanation
 
 PASSED, FAILED, BROKEN, SKIPPED = "passed", "failed", "broken", "skipped"
@@ -281,7 +281,7 @@ def _suggest_evidence(outcome: AllureOutcome, attached: Sequence[str]) -> list[S
     """Suggest where to look in the report: the first attachments, or else the stack trace if there is one."""
     names = list(dict.fromkeys(attached))[:_MAX_ATTACHMENTS]
     if names:
-        return [Suggestion("in the report: " + ", ".join(f'"{name}"' for name in names))]
+        return [Suggestion(IN_THE_REPORT + ", ".join(f'"{name}"' for name in names))]
     if outcome.trace:
         return [Suggestion("the stack trace in the report")]
     return []

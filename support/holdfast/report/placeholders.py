@@ -11,9 +11,10 @@ from holdfast.report.summary import escape_markdown
 lazy from holdfast.report import first_page
 
 
-def write(folder: Path, reason: str, *, finished: bool, html: bool) -> None:
+def write(folder: Path, reason: str, *, finished: bool, html: bool, headline: str = "") -> None:
     """Write files that give the reason in place of results. Without `html`, leave out the page."""
     write_exports(folder, document_without_results(reason, finished=finished))
-    write_atomically(folder / "summary.md", f"{escape_markdown(reason)}\n")
+    opening = f"**{headline}.** " if headline else ""
+    write_atomically(folder / "summary.md", f"{opening}{escape_markdown(reason)}\n")
     if html:
-        write_atomically(folder / "index.html", first_page.render_without_results(reason))
+        write_atomically(folder / "index.html", first_page.render_without_results(reason, headline))

@@ -29,6 +29,7 @@ from holdfast.base.progress import ProgressReporter
 from holdfast.facts.folders import has_results, reports_dir, run_dir_from_environment
 from holdfast.programs.cache import mark_if_new
 from holdfast.report.environment import write_environment as write_environment
+from holdfast.report.page.style import VIEWPORT
 from holdfast.report.verdict import parse_result, read_all_attempts, read_raw_results
 lazy from holdfast.programs import toolchain
 lazy from holdfast.report import allure_view, excerpt, run_record
@@ -57,11 +58,12 @@ _REPORT_NAME = re.compile(r'"reportName":"(?:[^"\\]|\\.)*"')
 
 _ALLURE_ROOT = '<div id="app"></div>'  # where the renderer's own pages are drawn
 # Allure has no option to show the steps above the labels and the description, which holds a scenario's charts.
-# On a phone, a step's counters and duration would leave no room for its text.
+# On a phone, a step's counters and duration would leave no room for its text. A timeline has no width of its own.
 _STEPS_FIRST = """<style>
 div:has(> [data-testid=test-result-description]) {display: flex; flex-direction: column}
 [data-testid=test-result-description] {order: 1}
 div + div:has(~ [data-testid=test-result-description]):not(:has([data-testid=test-result-error])) {order: 2}
+[data-testid=image-attachment-content] img[alt$=".svg"] {width: 100%}
 @media (max-width: 600px) {[data-testid=test-result-step-title] ~ * {display: none !important}}
 </style>"""
 # Allure's script may start before this is defined. A link to a scenario then ends in "Failed to fetch".
@@ -134,6 +136,7 @@ def build(
                 process.kill()
         page = without_tracker((output_dir / "index.html").read_text(encoding="utf-8"))
         page = page.replace(_ALLURE_ROOT, f"{_STEPS_FIRST}{_DECLARE_DATA}{_ALLURE_ROOT}{first_page}", 1)
+        page = page.replace("<head>", f"<head>{VIEWPORT}", 1)
     history_marker.touch()
     return write_atomically(output, page)
 

@@ -50,6 +50,7 @@ class RunRecord:
         self.process = os.getpid()
         self.junit_files: set[Path] = set()
         self.writes_html = True
+        self.headline_without_results = ""  # a watch gives its answer even then
         self.has_ended = False
         self._id = os.urandom(8).hex()
         self._latest = folders.latest_dir()
@@ -124,7 +125,10 @@ class RunRecord:
                 if is_last or not self._is_in_latest(junit_file):
                     junit.write_run_error(reason, junit_file)
             if is_last:
-                placeholders.write(self._latest, reason, finished=self.has_ended, html=self.writes_html)
+                headline = self.headline_without_results
+                placeholders.write(
+                    self._latest, reason, finished=self.has_ended, html=self.writes_html, headline=headline
+                )
 
     def _is_in_latest(self, file: Path) -> bool:
         return file.parent.resolve() == self._latest.resolve()

@@ -12,7 +12,7 @@ from holdfast.base.explanation import FIX, LOOK_AT, RUN_AGAIN
 from holdfast.facts.outages import describe_outage
 from holdfast.facts.redaction import redact, replace_control_characters
 from holdfast.report.changes import ResultChange
-from holdfast.report.issues import Issue, shown_issues
+from holdfast.report.issues import Issue
 from holdfast.report.model import (
     VERDICT_BY_STATUS,
     VERDICT_SYMBOLS,
@@ -21,9 +21,12 @@ from holdfast.report.model import (
     restore_rows,
     verdict_with_symbol,
 )
+from holdfast.report.outages import OUTAGE_VERDICT_LABELS
+from holdfast.report.release import decide_release
 from holdfast.report.scripts import scripts_of_run
+from holdfast.report.unchecked import describe_unchecked
 from holdfast.report.verdict import STATUS_LABELS, ScenarioResult
-from holdfast.report.watch_figures import FIGURE_NAMES, watch_rows
+from holdfast.report.watch_figures import FIGURE_NAMES, watch_figures
 
 _WEBHOOK_TIMEOUT_S = 10.0  # a slow chat service must not hold up the run
 _MAX_ISSUES = 20  # GitHub rejects a comment of more than 65,536 characters
@@ -46,15 +49,15 @@ def post_to_webhook(text: str, url: str) -> str:
 
 def summary(run: RunReport, changes: Sequence[ResultChange] = ()) -> str:
     """Return a run's summary in Markdown: the verdict, issues and fixes, measurements, skips and changes."""
-    headline, *details = run.verdict.lines()
-    blocks = [[f"**{headline}**"], [f"- {escape_markdown(line)}." for line in details]]
+    blocks = _opening_blocks(run)
     blocks += [[f"**{escape_markdown(str(command))}**"] for command in run.team_commands]
-    blocks.append(_table_lines(("Traffic", *FIGURE_NAMES), watch_rows(run)))
+    watch_rows = [[title, *figures.values()] for title, figures in watch_figures(run).items()]
+    blocks.append(_table_lines(("Check", *FIGURE_NAMES), watch_rows))
     if run.rerun_notice:
         blocks.append([run.rerun_notice])
-    blocks.append([f"- Note: {escape_markdown(caveat)}" for caveat in run.caveats])
+    blocks.append([f"- Note: {escape_markdown(caveat)}" for caveat in run.notes])
 
-    issues = shown_issues(run.verdict)
+    issues = run.issues
     for issue in issues[:_MAX_ISSUES]:
         blocks.extend(_issue_blocks(issue, run))
     if len(issues) > _MAX_ISSUES:
@@ -67,9 +70,20 @@ def summary(run: RunReport, changes: Sequence[ResultChange] = ()) -> str:
         _skipped_lines(run),
     ]
     if changes:
-        items = [f"- {escape_markdown(_target_prefix(run, change.result) + change.message)}" for change in changes]
-        blocks.append(["What has changed since the last run:", "", *items])
+        items = [f"- {escape_markdown(_target_prefix(run, change.result) + change.title)}" for change in changes]
+        blocks.append(["What has changed since the last run:", "", *dict.fromkeys(items)])
     return "\n\n".join("\n".join(block) for block in blocks if block) + "\n"
+
+
+def _opening_blocks(run: RunReport) -> list[list[str]]:
+    """Return the headline or the release decision, and a list of what belongs beside it."""
+    headline, *details = run.verdict.lines()
+    first_line, items = f"**{headline}**", [f"{line}." for line in details]
+    if decision := decide_release(run):
+        first_line = f"**{decision.answer}.** {escape_markdown(decision.reason)}"
+        items = [decision.cause, *(f"{line}." for line in run.verdict.stop_messages)]
+    items += [f"{label}: {names}" for label, names in describe_unchecked(run)]
+    return [[first_line], [f"- {escape_markdown(item)}" for item in items if item]]
 
 
 def disable_mentions(text: str) -> str:
@@ -107,19 +121,20 @@ def _issue_blocks(issue: Issue, run: RunReport) -> Iterator[list[str]]:
     first = issue.results[0]
     advice = issue.advice
     verdict = VERDICT_BY_STATUS[first.status]
-    title = escape_markdown(_target_prefix(run, first) + issue.headline.removeprefix("Inconclusive: "))
+    prefixes = dict.fromkeys(_target_prefix(run, result).removesuffix(": ") for result in issue.results)
+    targets = ", ".join(filter(None, prefixes))
+    title = escape_markdown((f"{targets}: " if targets else "") + issue.headline.removeprefix("Inconclusive: "))
     yield [f"**{VERDICT_SYMBOLS[verdict]} {STATUS_LABELS[first.status].capitalize()}:** {title}"]
     faults = [f"When: {fault}" for fault in run.faults_behind(issue.results)]
     scenarios = []
     for result in issue.results[:_MAX_SCENARIOS]:
         if result.steps or result.user_location:
-            scenarios.append(
-                f"Scenario: {result.name}" + (f" ({result.user_location})" if result.user_location else "")
-            )
+            location = f" ({result.user_location})" if result.user_location and not run.is_watch else ""
+            scenarios.append(f"Scenario: {result.name}{location}")
     if len(issue.results) > _MAX_SCENARIOS:
         scenarios.append(f"and {len(issue.results) - _MAX_SCENARIOS} more")
     steps = [f"Step: {first.decisive_step.text}"] if first.decisive_step else []
-    yield [f"- {escape_markdown(line)}" for line in (*scenarios, *faults, *steps, *issue.causes)]
+    yield [f"- {escape_markdown(line)}" for line in (*scenarios, *faults, *steps, *issue.lines)]
     for label, suggestions in ((FIX, advice.changes), (LOOK_AT, advice.look_at)):
         for suggestion in suggestions:
             yield [f"{label}: {escape_markdown(suggestion.text)}", *_code_block(suggestion.copy)]
@@ -139,8 +154,10 @@ def _outage_rows(run: RunReport) -> Iterator[Sequence[str]]:
         prefix = _target_prefix(run, check.result)
         writes = describe_lost_writes(check.writes) if check.writes else ""
         for fault_outage in check.outages:
-            limit = "no limit" if fault_outage.outage.promised is None else f"{fault_outage.outage.promised:g} s"
-            verdict = verdict_with_symbol(fault_outage.verdict) if fault_outage.verdict else ""
+            limit = "" if fault_outage.outage.promised is None else f"{fault_outage.outage.promised:g} s"
+            verdict = ""
+            if fault_outage.verdict:
+                verdict = f"{VERDICT_SYMBOLS[fault_outage.verdict]} {OUTAGE_VERDICT_LABELS[fault_outage.verdict]}"
             writes_cell = writes if fault_outage is check.outages[0] else ""
             yield (
                 prefix + fault_outage.description_with_endpoint,
@@ -149,6 +166,8 @@ def _outage_rows(run: RunReport) -> Iterator[Sequence[str]]:
                 verdict,
                 writes_cell,
             )
+        for outage in check.doubtful_outages:
+            yield prefix + (check.fault or check.result.name), describe_outage(outage), "", "? inconclusive", ""
         if writes and not check.outages:
             yield prefix + (check.fault or check.result.name), "not measured", "", "", writes
 

@@ -11,11 +11,10 @@ from holdfast.base.catalogue import document_items, promises
 from holdfast.base.errors import Refusal
 from holdfast.base.feature_files import features_of, features_of_systems
 from holdfast.base.files import write_atomically
-from holdfast.base.paths import is_user_feature, system_of
+from holdfast.base.paths import feature_dirs, is_user_feature, shipped_dir, system_of, workspace_dir
 from holdfast.base.progress import ProgressReporter
 from holdfast.clusters import lab
 from holdfast.facts import folders
-from holdfast.facts.commands import read_commands
 from holdfast.report.changes import compare_and_store
 from holdfast.report.chat import messages
 from holdfast.report.exports.document import document_of
@@ -23,15 +22,17 @@ from holdfast.report.exports.files import write_exports
 from holdfast.report.feature_text import protect_stored_names
 from holdfast.report.labels import RUN_ERROR_NAME
 from holdfast.report.model import read_run
-from holdfast.report.outages import read_fault_outages
+from holdfast.report.release import decide_release
 from holdfast.report.scenario_ids import bare_name_of
 from holdfast.report.summary import summary
 from holdfast.report.verdict import PromiseResults, RunVerdict, ScenarioResult, judge, read_raw_results, read_results
 from holdfast.runner.on_request import promises_on_request
 from holdfast.runner.tags import promise_ids
 lazy from holdfast.facts.metrics import read_resource_usage
+lazy from holdfast.profiles.names import GENERAL_FOLDERS
 lazy from holdfast.report import first_page, report, run_record
 lazy from holdfast.report.catalogue_page import CatalogueRow, SabotageSummary, own_tests_status, render
+lazy from holdfast.report.earlier_runs import read_earlier_runs
 lazy from holdfast.report.metrics import read_latencies
 lazy from holdfast.report.proofs import read_proofs
 
@@ -126,8 +127,11 @@ def chat_message_for_run(run_dir: Path) -> str:
     results = run_dir / "results"
     if not any(results.glob("*-result.json")):
         return ""
-    commands = [messages.escape_slack(str(command)) for command in read_commands(results)]
-    return "\n".join([*commands, messages.run_result_message(read_run_verdict(results), read_fault_outages(results))])
+    run = read_run(results, read_run_verdict(results))
+    decision = decide_release(run)
+    lines = [messages.decision_message(decision)] if decision else []
+    lines += [messages.escape_slack(str(command)) for command in run.team_commands]
+    return "\n".join([*lines, messages.run_result_message(run.verdict, run.outages)])
 
 
 def build_report(run_dir: Path, verdict: RunVerdict) -> Path:
@@ -135,6 +139,7 @@ def build_report(run_dir: Path, verdict: RunVerdict) -> Path:
     results = run_dir / "results"
     run = read_run(results, verdict)
     name = ", ".join(subject.name for subject in run.subjects.values()) or "nothing was checked"
+    earlier_runs = read_earlier_runs(folders.reports_dir() / "history.jsonl", run.started)  # before Allure rewrites it
 
     @cache
     def build_pages() -> str:
@@ -143,7 +148,8 @@ def build_report(run_dir: Path, verdict: RunVerdict) -> Path:
         with run_record.output_folders(run_dir) as output_folders:
             for folder in output_folders:
                 write_atomically(folder / "catalogue.html", catalogue)
-        return first_page.render(run, compare_and_store(results), read_latencies(results), read_resource_usage(run_dir))
+        latencies, usage = read_latencies(results), read_resource_usage(run_dir)
+        return first_page.render(run, compare_and_store(results), latencies, usage, earlier_runs)
 
     try:
         return report.build_run(run_dir, run_name=f"holdfast: {name}", first_page=build_pages)
@@ -164,14 +170,21 @@ def record_verdict_in_report(run_dir: Path, verdict: RunVerdict) -> str:
 
 
 def catalogue_page(verdict: RunVerdict | None, run_name: str) -> str:
-    """Return the catalogue as HTML: each promise with its scenarios, latest verdict, sabotages and their results."""
-    names = scenarios_by_promise()
-    latest = _latest_verdicts(names)
-    sabotages = lab.installed().sabotages()
+    """Return the catalogue as HTML: each promise with its scenarios, latest verdict, sabotages and their results.
+
+    The catalogue of a run has the team's own scenarios, and the promises of the systems that the run has tested.
+    """
     ids_in_run = {promise_results.id for promise_results in verdict.judged} if verdict else set()
-    entries = []
-    # The promises of this run come first.
-    for promise in sorted(promises().values(), key=lambda promise: promise.id not in ids_in_run):
+    systems = {promises()[promise].system for promise in ids_in_run & promises().keys()}
+    names = scenarios_by_promise(systems=systems if verdict else None)
+    latest = _latest_verdicts(names) if names else {}
+    if verdict is None:
+        systems = _systems_of_workspace(latest)
+    sabotages = lab.installed().sabotages()
+    entries = _own_scenario_rows(verdict, run_name) if verdict else []
+    for promise in promises().values():
+        if promise.system not in systems:
+            continue
         current = verdict.for_promise(promise.id) if verdict and promise.id in ids_in_run else None
         checked_in_run = current is not None and current.state != "not checked"
         promise_results, run = (current, run_name) if checked_in_run else latest.get(promise.id, (current, ""))
@@ -191,15 +204,38 @@ def catalogue_page(verdict: RunVerdict | None, run_name: str) -> str:
             )
         )
     head = [*verdict.lines(), *coverage_lines(verdict)] if verdict else []
-    return render(entries, read_proofs(), head, run_name, document_items())
+    document = [item for item in document_items() if item.system in systems]
+    return render(entries, read_proofs(), head, run_name, document)
+
+
+def _own_scenario_rows(verdict: RunVerdict, run_name: str) -> list[CatalogueRow]:
+    """Return a row for each scenario of the team that counts as a promise in itself."""
+    rows = []
+    for judged in verdict.judged:
+        if judged.id not in promises():
+            result = judged.results[0]
+            rows.append(CatalogueRow(judged.id, result.name, result.feature, judged=judged, run=run_name))
+    return rows
+
+
+def _systems_of_workspace(checked_ids: Collection[str]) -> set[str]:
+    """Return the systems whose promises concern this workspace: the general ones, its own, and those it has tested."""
+    systems = {*GENERAL_FOLDERS, *(promises()[promise].system for promise in checked_ids)}
+    for features in feature_dirs():
+        if features != shipped_dir() / "features" or workspace_dir() == shipped_dir():
+            systems.update(file.stem for file in (features / "requirements").glob("*.yaml"))
+    return systems
 
 
 def render_catalogue_text() -> str:
     """Return the catalogue for the console: one line for each promise, with its latest verdict."""
     names = scenarios_by_promise()
     latest = _latest_verdicts(names)
+    systems = _systems_of_workspace(latest)
     lines = []
     for promise in promises().values():
+        if promise.system not in systems:
+            continue
         promise_results, run = latest.get(promise.id, (None, ""))
         if promise_results:
             state = "inconclusive" if promise_results.state == "not known" else promise_results.state

@@ -23,6 +23,8 @@ def test_the_downtime_agrees_with_an_independent_client(team, site):
     assert least - 0.1 <= their_most, output  # the figures are rounded
     assert their_least <= most + 0.1, output
     assert most - least < 1.5, output
+    assert re.search(r"\n\nDo not promote\. At the website .* down for ", output), output
+    assert output.splitlines()[-1].startswith('The command "deploy.sh" succeeded')
 
 
 def test_an_outage_within_the_limit_passes_and_no_secret_is_written(team, site):
@@ -30,6 +32,7 @@ def test_an_outage_within_the_limit_passes_and_no_secret_is_written(team, site):
     code, output = team.watch("--junit", "--url", url, "--max-downtime", "10s", "--", team.release(site, 0.5), url)
     assert code == ExitCode.OK, output
     assert "released" in output
+    assert "\n\nPromote. The change kept every limit." in output
     login = base64.b64encode(f"bob:{PASSWORD}".encode()).decode()
     assert set(site.requests) == {(f"/prices?sig={SIGNATURE}&pin=42", f"Basic {login}")}
     assert not re.findall(rf"horse9|{SIGNATURE}|pin=42|{login}", output + team.all_written())
@@ -41,6 +44,7 @@ def test_a_page_that_already_fails_is_quoted_without_secrets_and_the_command_is_
     code, output = team.watch("--url", url, "--", "touch", "ran")
     assert code == ExitCode.COMMAND_NOT_RUN, output
     assert "was answered 500" in output
+    assert 'Could not tell. The command "touch" was not run.' in output
     assert not (team.folder / "ran").exists()
     assert not re.findall(rf"horse9|{SIGNATURE}|Ym9i", output + team.all_written())
 
@@ -56,6 +60,8 @@ def test_an_unreachable_url_is_one_sentence(team):
     )
     assert re.search(sentence, output), output
     assert "NOT run" in output
+    assert "Could not tell." in output
+    assert (team.folder / "reports/latest/summary.md").read_text().startswith("**Could not tell.** ")
     assert not (team.folder / "ran").exists()
 
 

@@ -91,10 +91,10 @@ def test_a_report_that_fails_leaves_no_earlier_one_as_the_latest(
     assert not (tmp_path / "latest" / "index.html").exists()
 
 
-def failures(folder: Path, is_failing: Any, *, struck: bool = True) -> list[FaultOutage]:
+def failures(folder: Path, is_failing: Any, *, struck: bool = True, spans: list | None = None) -> list[FaultOutage]:
     """Return the outages of a release at second 5, at ten requests a second.
 
-    `is_failing` picks the failed requests.
+    `is_failing` picks the failed requests. `spans` receives the downtimes that the timeline marks.
     """
     journal = Journal()
     journal.marks, journal.end_reason = {"taken": 5.0}, "over"
@@ -116,6 +116,8 @@ def failures(folder: Path, is_failing: Any, *, struck: bool = True) -> list[Faul
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr("holdfast.facts.outages.attach_json", attach)
         lifecycle.finish_scenario(world, failed=False, abort=MagicMock())
+    if spans is not None:
+        spans += world.traffic.step_results.judged_downtimes
     steps = [
         {"name": "When a new version is released"},
         {"name": "When x", "status": "skipped"},
@@ -135,9 +137,9 @@ def test_every_outage_of_a_release_is_on_the_first_page_and_in_the_summary(tmp_p
         "a new version is released (another outage): 1.29 to 1.51 s",
     ]
     told = first_page.render(run_with(LOST, failures=found))
-    assert "<b>125 requests failed, down for 10.89 to 11.11 s</b>, no time limit" in told
+    assert "<b>125 requests failed, down for 10.89 to 11.11 s</b>" in told
     assert "nothing was broken" not in told
-    row = "| a new version is released | 125 requests failed, down for 10.89 to 11.11 s | no limit |"
+    row = "| a new version is released | 125 requests failed, down for 10.89 to 11.11 s |  |"
     assert row in summary(run_with(LOST, failures=found))
 
 
@@ -152,6 +154,14 @@ def test_every_outage_of_a_release_is_on_the_first_page_and_in_the_summary(tmp_p
 )
 def test_an_outage_lasts_from_its_first_failure_to_its_last(tmp_path: Path, away: Any, length: str) -> None:
     assert rows(failures(tmp_path, away)) == [f"a new version is released: {length}"]
+
+
+def test_the_timeline_marks_an_outage_with_the_figure_of_the_text(tmp_path: Path) -> None:
+    spans = []
+    (found,) = failures(tmp_path, lambda n: 60 <= n < 190 or n == 215, spans=spans)
+    (span,) = spans
+    assert span.label == f"Failing on and off: {outages.format_outage_duration(found.outage)}"
+    assert found.outage.least <= span.end - span.start <= found.outage.most + 0.01
 
 
 def test_traffic_without_a_fault_reports_no_outage(tmp_path: Path) -> None:

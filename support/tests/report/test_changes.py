@@ -66,7 +66,8 @@ def test_a_promise_newly_broken_and_an_outage_that_grew_are_on_the_first_page_an
         "Longer outage when the leader is killed: 41.00 to 41.10 s, last time 2.00 to 2.10 s",
     ]
     page = first_page.render(told, found)
-    assert "Newly broken (PG-102): Away for &lt;too&gt; long." in page
+    assert f"Newly failed: {found.differences[0].result.name}" in page
+    assert page.count("Away for &lt;too&gt; long.") == 1
     assert "Compared with 4 October 2024" in page
     assert "<small>before: 2.00 to 2.10 s" in page
     assert "- Longer outage when" in summary(told, found.differences)

@@ -25,12 +25,14 @@ from holdfast.facts.outages import PublishedOutage
 from holdfast.facts.writes import WriteCounts, writes_of
 from holdfast.report.environment import FULL_RUN_COMMAND_PROPERTY
 from holdfast.report.first_page import render, render_without_results
+from holdfast.report.issues import shortened
 from holdfast.report.labels import RUN_ERROR_NAME
 from holdfast.report.model import RunReport, ScenarioReport, build_run_report
 from holdfast.report.outages import FaultOutage, read_fault_outages
 from holdfast.report.outcome import AllureOutcome, with_diagnosis
 from holdfast.report.page.matrix import render_matrices
 from holdfast.report.subjects import name_targets
+from holdfast.report.summary import summary
 from holdfast.report.verdict import ReportedStep, RunVerdict, ScenarioResult, judge
 from holdfast.verdicts.recovery_budget import budget
 
@@ -110,10 +112,12 @@ def test_the_fix_and_its_proof_can_be_copied_as_they_stand() -> None:
     assert "Fix Turn copies on." in words_of(rendered)
 
 
-def test_what_happened_meanwhile_is_shown_only_without_a_cause() -> None:
+def test_what_happened_meanwhile_follows_the_cause() -> None:
     lost = Explanation("Lost.", observations=["no copy"], meanwhile=["the disk is full"])
     assert f"Lost. no copy {MEANWHILE} the disk is full" in words_of(page(result_with(lost)))
-    assert "disk is full" not in page(result_with(replace(lost, causes=["nobody copies"])))
+    diagnosed = result_with(replace(lost, causes=["nobody copies"]))
+    assert f"Cause nobody copies {MEANWHILE} the disk is full" in words_of(page(diagnosed))
+    assert f"- Cause: nobody copies\n- {MEANWHILE}: the disk is full" in summary(run_with(diagnosed))
 
 
 @pytest.mark.parametrize(
@@ -244,7 +248,7 @@ def test_each_failure_shows_how_long_customers_waited_beside_the_promise(
 def test_an_outage_without_a_limit_has_no_bar_and_says_what_it_is() -> None:
     rendered = page(LOST, outage=replace(WAITED, promised=None))
     assert 'class="bar' not in rendered
-    assert "no time limit Sales at the entrance, the longest time in which none was served" in words_of(rendered)
+    assert "20.10 to 20.40 s Sales at the entrance, the longest time in which none was served" in words_of(rendered)
 
 
 def test_two_outages_of_one_fault_each_name_their_start() -> None:
@@ -382,7 +386,7 @@ def test_several_failures_are_listed_with_their_causes_before_the_first_card() -
     rendered = page(LOST, result_with(Explanation("Slow.", observations=["9 s"]), name="Sales are quick", uuid="2"))
     overview = words_of(rendered.partition("<article")[0])
     assert overview.endswith("A ring is missing. Cause: nobody copies ✕ Sales are quick shop JS-2 Slow. 9 s")
-    assert re.findall('data-card="(.*?)"', rendered) == re.findall('<article [^>]* id="(.*?)"', rendered)
+    assert re.findall('data-target="(card.*?)"', rendered) == re.findall('<article [^>]* id="(.*?)"', rendered)
 
 
 def test_a_teams_features_go_by_their_names_except_in_the_exports() -> None:
@@ -391,3 +395,48 @@ def test_a_teams_features_go_by_their_names_except_in_the_exports() -> None:
     assert "Publishing: 1 scenario failed" in run.verdict.lines()
     assert "as a whole" not in render(run)
     assert run.subjects["shop"].exported_name == "shop as a whole"
+
+
+def test_the_header_names_what_was_not_checked() -> None:
+    header = unfolded_words(page(KEPT).partition("<section")[0])
+    assert header.endswith("Not checked: No <ring> is lost.")
+    assert "- Not checked: No &lt;ring&gt; is lost." in summary(run_with(KEPT))
+    assert "Not checked" not in page(KEPT, LOST)
+
+
+def test_many_unchecked_promises_are_named_by_their_capabilities() -> None:
+    backups = {f"JS-{number}": Promise(f"JS-{number}", "It is saved.", "Backups") for number in range(3, 7)}
+    catalogue = PROMISES | backups
+    judged = judge(dict.fromkeys(catalogue, "shop"), dict.fromkeys(catalogue, 2), [KEPT])
+    shown = unfolded_words(render(build_run_report(judged, [ScenarioReport(KEPT)], {}, catalogue)))
+    assert "Not checked: Stock (1 promise); Backups (4 promises). Partly checked: Sales go on within 30" in shown
+
+
+def test_a_pass_does_not_stand_under_the_claim_of_its_whole_feature() -> None:
+    assert "survive" not in page(replace(KEPT, feature="Sales survive the loss of a database server"))
+
+
+def test_slow_responses_are_not_called_an_outage() -> None:
+    slow = replace(WAITED, least=0.61, most=0.86, failed=0)
+    failures = [
+        FaultOutage("it crashes", LOST, slow),
+        FaultOutage("it crashes (another outage)", LOST, replace(slow, another=True)),
+    ]
+    run = run_with(LOST, failures=failures)
+    shown = words_of(render(run).split("</style>")[1])
+    assert "Slow: no request failed, but responses stalled for 0.61 to 0.86 s (limit 30 s) Slow again:" in shown
+    assert not re.findall("down for|another outage|further outage", shown + summary(run), re.IGNORECASE)
+
+
+def test_a_promise_without_a_limit_of_its_own_shows_that_of_its_step() -> None:
+    assert "Sales go on within 30 seconds. JS-1 30 s ✓ kept" in words_of(page(KEPT, outage=WAITED))
+
+
+def test_an_outage_without_a_time_limit_names_the_step_that_it_has_failed() -> None:
+    failed = replace(LOST, steps=[ReportedStep("Then no requests fail", "failed")])
+    shown = words_of(page(failed, outage=replace(WAITED, promised=None)))
+    assert "The database crashes ✕ failed Then no requests fail 20.10 to 20.40 s" in shown
+
+
+def test_a_long_line_is_cut_after_a_sentence() -> None:
+    assert shortened("No node has room for the pod. Preemption is not helpful.", 48) == "No node has room for the pod."

@@ -175,7 +175,7 @@ def test_the_chat_gets_its_own_markup() -> None:
         f"    {CAUSE}: nobody copies",
         "",
         "*Downtime*",
-        "• the database | its machine crashes: 20.10 to 20.40 s (promised 30 s)",
+        "• the database | its machine crashes: 20.10 to 20.40 s, promised 30 s",
     ]
 
 

@@ -35,7 +35,8 @@ def test_the_summary_has_the_verdict_each_cause_its_fix_and_what_the_failure_cos
         f"Run again:\n```\n{FIX.prove}\n```",
         "| Fault | Downtime | Limit | In time | Confirmed writes |\n"
         "| --- | --- | --- | --- | --- |\n"
-        "| the database &#124; its machine crashes | 20.10 to 20.40 s | 30 s | ✓ kept | none of 400 lost |\n",
+        "| the database &#124; its machine crashes | 20.10 to 20.40 s | 30 s | ✓ within the limit "
+        "| none of 400 lost |\n",
     ]
 
 

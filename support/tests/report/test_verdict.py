@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import html
 import json
+import re
 from collections import Counter
 from collections.abc import Mapping
 from pathlib import Path
@@ -207,6 +208,32 @@ def test_the_page_shows_promise_scenarios_result_and_proofs() -> None:
     ):
         assert words in page
     assert "http" not in page.replace("http-equiv", ""), "it opens without a network"
+
+
+def test_the_catalogue_of_a_teams_run_has_its_own_scenarios_and_no_example() -> None:
+    own = ScenarioResult("Editors <publish>", "passed", [], subject="cms", feature="News", user_location="n.feature:4")
+    page = conclusion.catalogue_page(judge({}, {}, [own]), "run")
+    assert re.findall('<tr id="(.*?)"', page) == ["n.feature:4"]
+    assert "Editors &lt;publish&gt;" in page
+
+
+def test_a_teams_workspace_lists_the_general_promises_and_no_example(tmp_path, monkeypatch) -> None:
+    monkeypatch.setattr(conclusion, "workspace_dir", lambda: tmp_path)
+    for catalogue in (conclusion.catalogue_page(None, "none"), conclusion.render_catalogue_text()):
+        assert ("PG-101" in catalogue, "JS-505" in catalogue) == (True, False)
+
+
+def test_masking_leaves_the_words_of_the_catalogue_alone() -> None:
+    page = conclusion.catalogue_page(None, "none")
+    assert "DJANGO_SECRET_KEY: each pod generates its own key" in page
+    assert re.findall(r".{40}\[redacted\].{20}", page) == []
+
+
+def test_a_secret_in_a_result_stays_out_of_the_catalogue() -> None:
+    leak = 'No sign-in with password="hunter2hunter2".'
+    own = ScenarioResult("Editors publish", "failed", [], leak, subject="cms", user_location="n.feature:4")
+    page = conclusion.catalogue_page(judge({}, {}, [own]), "run")
+    assert ("No sign-in" in page, "hunter2" in page) == (True, False)
 
 
 def test_the_page_of_this_catalogue_names_every_promise() -> None:

@@ -69,6 +69,10 @@ def test(
             progress.say(message)
         _notify(notify, messages.escape_slack(message), progress)
 
+    def announce_no_results(message: str) -> None:
+        headline = record.headline_without_results
+        announce(f"{headline}. {message}" if headline else message)
+
     config = None
     with run_record.recording(folders.run_dir_from_environment()) as record:
         record.writes_html = render
@@ -98,13 +102,13 @@ def test(
                 run_behave=run_behave,
             )
         except Refusal as refusal:
-            announce(run_record.refusal_message(refusal))
+            announce_no_results(run_record.refusal_message(refusal))
             raise
         except OSError as error:
-            announce(f"The run has not finished. {os_errors.refusal_for(error)}")
+            announce_no_results(f"The run has not finished. {os_errors.refusal_for(error)}")
             raise
         if code == ExitCode.NO_DISK_SPACE or not folders.has_results(run_dir):  # a refused run has none
-            announce(behave_record.no_results_message(code))
+            announce_no_results(behave_record.no_results_message(code))
             behave_record.end(record, config, code)
             return code
         report_error = ""
@@ -118,7 +122,7 @@ def test(
             if notify and record.has_ended:
                 _notify(notify, conclusion.chat_message_for_run(run_dir) + report_error, progress)
             elif notify:
-                announce(run_record.UNFINISHED)
+                announce_no_results(run_record.UNFINISHED)
 
 
 test.__test__ = False  # type: ignore[attr-defined]  # pytest takes functions of this name for tests

@@ -1,8 +1,7 @@
-"""Checks the command line of `holdfast watch`, runs its scenarios, and prints their figures and the exit code."""
+"""Checks the command line of `holdfast watch`, runs its scenarios, and prints whether to release."""
 
 from __future__ import annotations
 
-import os
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import nullcontext
 from dataclasses import dataclass, field
@@ -25,6 +24,7 @@ from holdfast.profiles import Profile, load_profile, profile_names
 from holdfast.profiles.watch import WatchLimits, parse_duration
 from holdfast.report import run_record
 from holdfast.report.model import read_run
+from holdfast.report.release import Answer, decide_release
 from holdfast.report.verdict import read_raw_results
 from holdfast.report.watch_figures import read_change_summary, watch_figures
 from holdfast.runner.conclusion import read_run_verdict
@@ -85,6 +85,7 @@ class Watch:
             return ExitCode.OK
         with run_record.recording(folders.run_dir_from_environment()) as record:
             record.writes_html = self._request.render
+            record.headline_without_results = Answer.COULD_NOT_TELL
             planned = self._plan()
             with run_record.watch_project_dir() as project_dir:
                 return self._measure(plan.write_features(project_dir, planned, self._limits))
@@ -93,18 +94,22 @@ class Watch:
         request = self._request
         # These tags replace any that the team's configuration selects.
         arguments = [*map(str, features), "--tags=not @wip", "--no-summary", *(["--junit"] if request.junit else [])]
-        code = run.test(
-            arguments,
-            nodes=None,
-            jobs=len(features),
-            seed=None,
-            notify=request.notify,
-            failed=False,
-            in_cluster=False,
-            render=request.render,
-            run_behave=self._run_scenarios,
-        )
-        self._print_figures()
+        try:
+            code = run.test(
+                arguments,
+                nodes=None,
+                jobs=len(features),
+                seed=None,
+                notify=request.notify,
+                failed=False,
+                in_cluster=False,
+                render=request.render,
+                run_behave=self._run_scenarios,
+            )
+        except Refusal, OSError, KeyboardInterrupt:  # the caller prints it
+            self._print_without_result()
+            raise
+        self._print_result()
         return code
 
     def _plan(self) -> dict[str, plan.WatchedScenario]:
@@ -162,6 +167,8 @@ class Watch:
             # This process outlasts the scenarios if the command does, so it has a heartbeat of its own.
             with platform.announcing_watch(environment["HOLDFAST_RUN"]):
                 code = await_scenarios(behave, coordinator, self._say)
+        if coordinator.was_interrupted:
+            folders.mark_watch_interrupted(run_dir)
         return exit_code(code, self.record, interrupted=coordinator.was_interrupted)
 
     def _secret_reader(self, platform: Platform) -> Callable[[], Iterator[str]]:
@@ -172,17 +179,28 @@ class Watch:
 
         return read
 
-    def _print_figures(self) -> None:
-        if self._results is None or not os.path.isdir(self._results):
+    def _print_result(self) -> None:
+        """Print whether to release, and why. The figures of each scenario and the changes follow."""
+        if self._results is None or not folders.has_results(self._results.parent):
+            self._print_without_result()
             return
-        for title, figures in watch_figures(read_run(self._results, read_run_verdict(self._results))).items():
+        report = read_run(self._results, read_run_verdict(self._results))
+        if decision := decide_release(report):
+            self._say(f"\n{decision.answer}. {decision.reason}\n{decision.cause}".rstrip())
+        for title, figures in watch_figures(report).items():
             self._say(f"\n{title}")
             for name, figure in figures.items():
-                self._say(f"  {name:<17}{figure}")
+                if figure:
+                    self._say(f"  {name:<17}{figure}")
         for result in read_raw_results(self._results):
             if compared := compared_data_of(result, self._results):
                 self._say("\n  ".join(["\nExisting data", *map(str, compared)]))
-        self._say("\n".join(["", *read_change_summary(self._results)]))
+        changes = [line for line in read_change_summary(self._results) if line not in report.caveats]
+        self._say("\n".join(["", *changes]))
+
+    def _print_without_result(self) -> None:
+        has_failed = self.record is not None and self.record.outcome == "failed"
+        self._say(f"\n{Answer.DO_NOT_PROMOTE if has_failed else Answer.COULD_NOT_TELL}. The watch could not finish.")
 
 
 def _command_spec(request: WatchRequest, profiles: Mapping[str, Profile]) -> CommandSpec | None:

@@ -10,11 +10,17 @@ from holdfast.base.explanation import FIX, Detail
 from holdfast.facts.outages import format_outage_duration
 from holdfast.report.issues import Issue, issues_with_status, shortened
 from holdfast.report.outages import FaultOutage, format_outage_limit
+from holdfast.report.release import ReleaseDecision
 from holdfast.report.summary import disable_mentions
 from holdfast.report.verdict import RunVerdict
 
 _MAX_ITEMS = 10  # per list, because Slack truncates long messages
 _LOOKALIKES = str.maketrans("*~`", "\u2217\u223c'")
+
+
+def decision_message(decision: ReleaseDecision) -> str:
+    """Return the first lines of the chat message of a watch."""
+    return f"*{decision.answer}.* {escape_slack(decision.reason)}\n{escape_slack(decision.cause)}".rstrip()
 
 
 def run_result_message(verdict: RunVerdict, fault_outages: Sequence[FaultOutage]) -> str:
@@ -26,7 +32,8 @@ def run_result_message(verdict: RunVerdict, fault_outages: Sequence[FaultOutage]
     outage_items = []
     for fault_outage in sorted(fault_outages, key=lambda fault_outage: -fault_outage.outage.least):
         fault, outage = escape_slack(fault_outage.description_with_endpoint), fault_outage.outage
-        outage_items.append(f"• {fault}: {format_outage_duration(outage)} ({format_outage_limit(outage)})")
+        slow = "slow for " if outage.is_stall else ""
+        outage_items.append(f"• {fault}: {slow}{format_outage_duration(outage)}{format_outage_limit(outage)}")
     headline, *details = verdict.lines()
     blocks = [[f"*{headline}*", *(f"{escape_slack(line)}." for line in details)]]
     if issue_items:
@@ -38,7 +45,7 @@ def run_result_message(verdict: RunVerdict, fault_outages: Sequence[FaultOutage]
 
 def _format_issue(issue: Issue) -> str:
     """Format an issue as a bullet point, with its causes and suggested fixes indented below it."""
-    lines = [*issue.causes, *(shortened(Detail(FIX, change.text).inline()) for change in issue.advice.changes)]
+    lines = [*issue.lines, *(shortened(Detail(FIX, change.text).inline()) for change in issue.advice.changes)]
     return "\n".join([f"• {escape_slack(issue.headline)}", *(f"    {escape_slack(line)}" for line in lines)])
 
 

@@ -8,8 +8,18 @@ from collections.abc import Sequence
 from holdfast.facts.outages import PublishedOutage, describe_outage, format_outage_duration, verdict_of_bounds
 from holdfast.report.changes import RunComparison, TrendPoint
 from holdfast.report.model import RunReport, ScenarioReport, describe_lost_writes
-from holdfast.report.outages import FaultOutage, format_outage_limit
-from holdfast.report.page.markup import css_class_of, escape_capitalised, escape_text, link, small, table, verdict_badge
+from holdfast.report.outages import OUTAGE_VERDICT_LABELS, FaultOutage, format_outage_limit
+from holdfast.report.page.markup import (
+    css_class_of,
+    escape_capitalised,
+    escape_text,
+    link,
+    small,
+    status_badge,
+    table,
+    verdict_badge,
+)
+from holdfast.report.timeline.svg import endpoint_label
 
 _HEADINGS = ("Fault", "Downtime", "Over the runs", "Confirmed writes")
 _LIMIT_POSITION_PERCENT = 60  # of a bar's full width
@@ -29,7 +39,8 @@ def render_impact_table(run: RunReport, subject: str, changes: RunComparison) ->
         if title_counts[_fault_title(check)] > 1:
             title += small(escape_text(f"In the check: {check.result.name}"))
         if check.verdict != "kept" and check.verdict not in {fault_outage.verdict for fault_outage in check.outages}:
-            title += small(f"For another reason than the wait:{verdict_badge(check.verdict)}")
+            step = check.result.decisive_step
+            title += small(f"{status_badge(check.result)} {escape_text(step.text if step else '')}")
         outage_cells = []
         for fault_outage, points in zip(check.outages, changes.trends(check.outages), strict=True):
             outage_cells.append((_render_outage(fault_outage, check), _render_trend(points, check)))
@@ -52,7 +63,7 @@ def _render_outage(fault_outage: FaultOutage, check: ScenarioReport) -> str:
     outage, verdict = fault_outage.outage, fault_outage.verdict
     differs_from_title = fault_outage.fault != _fault_title(check)
     if outage.another:
-        basis = "a further outage"
+        basis = "slow again" if outage.is_stall else "a further outage"
     elif outage.after:
         basis = f"counted from when {outage.after}"
     elif not verdict and any(other.outage.after and other.fault == fault_outage.fault for other in check.outages):
@@ -60,13 +71,14 @@ def _render_outage(fault_outage: FaultOutage, check: ScenarioReport) -> str:
     elif outage.successes_between:
         basis = "from the first failure to the last"
     else:
-        basis = "" if verdict or outage.is_pause else "the longest time in which none was served"
-    remarks = [", ".join(filter(None, [outage.who, basis])), *fault_outage.remarks]
+        basis = "" if verdict or outage.is_pause or outage.is_stall else "the longest time in which none was served"
+    remarks = [", ".join(filter(None, [endpoint_label(outage.who), basis])), *fault_outage.remarks]
     if differs_from_title:
         remarks.insert(0, f"when {fault_outage.fault}")
-    cell = f"<b>{describe_outage(outage)}</b>, {format_outage_limit(outage)}"
+    cell = f"<b>{describe_outage(outage)}</b>{format_outage_limit(outage)}"
     if verdict:
-        cell += f" {verdict_badge(verdict)}{_render_bar(outage, css_class_of(verdict))}"
+        badge = verdict_badge(verdict, label=OUTAGE_VERDICT_LABELS[verdict])
+        cell += f" {badge}{_render_bar(outage, css_class_of(verdict))}"
     return cell + small(escape_capitalised("; ".join(remarks)))
 
 
@@ -102,7 +114,7 @@ def _render_column(point: TrendPoint, left: int, pixels_per_second: float) -> st
     """Render one run of a trend chart as SVG: the outage's bounds, a line at its limit, and a tooltip."""
     outage = point.outage
     baseline = _TREND_HEIGHT_PX + 2
-    shapes = f"<title>{point.run_date}: {format_outage_duration(outage)}, {format_outage_limit(outage)}</title>"
+    shapes = f"<title>{point.run_date}: {format_outage_duration(outage)}{format_outage_limit(outage)}</title>"
     for bound, seconds in (("most", outage.most or outage.least), ("least", outage.least)):
         height = max(seconds * pixels_per_second, 1)
         shapes += f'<rect class="{bound}" x="{left + 2}" y="{baseline - height:.1f}" width="6" height="{height:.1f}"/>'

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 
 from holdfast.base.explanation import CAUSE, EXPECTED, FIX, KNOWN, LOOK_AT, MEANWHILE, RUN_AGAIN, SEEN, Suggestion
+from holdfast.report.advice import IN_THE_REPORT
 from holdfast.report.issues import Issue, shortened
 from holdfast.report.model import VERDICT_BY_STATUS, RunReport, ScenarioReport, describe_lost_writes
 from holdfast.report.outages import DOWNTIME
@@ -17,12 +18,12 @@ from holdfast.report.page.markup import (
     render_message,
     render_promise_ids,
     small,
+    status_badge,
     status_symbol,
 )
 from holdfast.report.page.scenarios import render_downtime, render_origin, render_steps, render_timeline
-from holdfast.report.verdict import STATUS_LABELS, ScenarioResult
+from holdfast.report.verdict import ScenarioResult
 
-_NO_ADVICE = "holdfast knows no fix for this. The scenario's page has the evidence."
 _MAX_UNFOLDED_CHARS = 60  # a command that fits on one line of a card
 _OVERVIEW_CHARS = 180
 
@@ -39,7 +40,7 @@ def render_overview(run: RunReport, issues: Sequence[Issue]) -> str:
         # A button, because Allure takes every URL fragment for one of its own pages.
         rows += (
             f'<li class="{css_class_of(VERDICT_BY_STATUS[result.status])}">{status_symbol(result.status)}<div>'
-            f'<button data-card="{_card_id(issue)}">{escape_text(result.name)}</button>{others}'
+            f'<button data-target="{_card_id(issue)}">{escape_text(result.name)}</button>{others}'
             f"{small(render_origin(run, result))}</div>"
             f"<div>{render_message(shortened(issue.headline, _OVERVIEW_CHARS))}"
             f"{small(render_message(shortened(reason, _OVERVIEW_CHARS)))}</div></li>"
@@ -55,11 +56,11 @@ def render_cards(run: RunReport, issues: Iterable[Issue], status: str) -> Iterat
             continue
         check = run.report_of(result)
         rows = "".join(f"<dt>{label}</dt><dd>{value}</dd>" for label, value in _card_rows(issue, check, run) if value)
-        others = "".join(_render_alike(run.report_of(other)) for other in alike)
+        others = "".join(_render_alike(run, other, result) for other in alike)
         yield (
             f'<article class="card {css_class_of(VERDICT_BY_STATUS[status])}" id="{_card_id(issue)}"><header>'
-            f'<h3>{link(result, escape_text(result.name))}</h3><p><span class="mark">{status_symbol(status)} '
-            f"{STATUS_LABELS[status]}</span><span>{render_origin(run, result)}</span></p></header>"
+            f"<h3>{link(result, escape_text(result.name))}</h3><p>{status_badge(result)}"
+            f"<span>{render_origin(run, result)}</span></p></header>"
             f'<div class="scenario">{render_steps(result)}</div><dl>{rows}</dl>{render_timeline(check)}'
             f"<footer>{others}</footer></article>"
         )
@@ -71,12 +72,13 @@ def _card_id(issue: Issue) -> str:
     return escape_text("-".join(["card", result.page_id, *result.promises]))
 
 
-def _render_alike(check: ScenarioReport) -> str:
-    """Render a further scenario that has ended with the same explanation."""
-    result = check.result
+def _render_alike(run: RunReport, result: ScenarioResult, first: ScenarioResult) -> str:
+    """Render a further scenario that has ended with the same explanation as the first."""
+    check = run.report_of(result)
+    target = f" ({run.target_name_of(result)})" if result.subject != first.subject else ""
     evidence = f"<p>{link(result, 'Evidence')}</p>"
     content = render_steps(result) + render_downtime(check) + render_timeline(check) + evidence
-    return folded(f"The same in: {escape_text(result.name)}", content)
+    return folded(f"The same in: {escape_text(result.name + target)}", content)
 
 
 def _card_rows(issue: Issue, check: ScenarioReport, run: RunReport) -> Iterator[tuple[str, str]]:
@@ -90,16 +92,15 @@ def _card_rows(issue: Issue, check: ScenarioReport, run: RunReport) -> Iterator[
     if check.writes and check.writes.lost:
         yield "Writes", f"<b>{describe_lost_writes(check.writes)}</b>"
     yield CAUSE, "".join(f"<p>{render_message(cause)}</p>" for cause in issue.likely_causes)
-    for label in (KNOWN, MEANWHILE):
-        yield (
-            label,
-            "".join(f"<p>{render_message(reason.text)}</p>" for reason in issue.reasons if reason.label == label),
-        )
+    yield KNOWN, "".join(f"<p>{render_message(reason.text)}</p>" for reason in issue.reasons if reason.label == KNOWN)
+    yield MEANWHILE, "".join(f"<p>{render_message(event)}</p>" for event in issue.meanwhile)
     has_no_fix = result.status == "failed" and not advice.changes
     yield FIX, _render_suggestions(advice.changes)
-    yield LOOK_AT, _render_suggestions(advice.look_at) or (_NO_ADVICE if has_no_fix else "")
+    no_advice = f"holdfast knows no fix for this. {link(result, "The scenario's page")} has the evidence."
+    yield LOOK_AT, _render_places(result, advice.look_at) or (no_advice if has_no_fix else "")
     yield RUN_AGAIN, _render_copy(advice.prove, "Show the command")
-    yield "Promise", _render_promises(issue, run)
+    if not run.is_watch:
+        yield "Promise", _render_promises(issue, run)
 
 
 def _expectation(result: ScenarioResult) -> str:
@@ -124,6 +125,18 @@ def _render_promises(issue: Issue, run: RunReport) -> str:
                 title += f" Set by the profile: {report.overridden_limits}."
             paragraphs.append(f"<p>{escape_text(title)}{render_promise_ids([report.promise.id])}</p>")
     return "".join(paragraphs)
+
+
+def _render_places(result: ScenarioResult, places: Sequence[Suggestion]) -> str:
+    """Render where to investigate, with links to the scenario's attachments."""
+    paragraphs = ""
+    for place in places:
+        if place.text.startswith(IN_THE_REPORT):
+            names = escape_text(place.text.removeprefix(IN_THE_REPORT))
+            paragraphs += f'<p><a href="#{result.page_id}/attachments">{names}</a></p>'
+        else:
+            paragraphs += _render_suggestions((place,))
+    return paragraphs
 
 
 def _render_suggestions(suggestions: tuple[Suggestion, ...]) -> str:

@@ -56,13 +56,18 @@ def css_class_of(verdict: PromiseVerdict) -> str:
     return verdict.replace(" ", "-")
 
 
-def verdict_badge(verdict: PromiseVerdict, count: int | None = None) -> str:
-    """Render a verdict as a coloured badge with its symbol, and optionally with a count."""
-    label = verdict_label(verdict)
+def verdict_badge(verdict: PromiseVerdict, count: int | None = None, label: str = "") -> str:
+    """Render a verdict as a coloured badge with its symbol, and optionally with a count or another label."""
+    label = label or verdict_label(verdict)
     if count is not None:
         label = f"{count} {label}"
     symbol = f'<i aria-hidden="true">{VERDICT_SYMBOLS[verdict]}</i>'
     return f'<span class="mark {css_class_of(verdict)}">{symbol} {label}</span>'
+
+
+def status_badge(result: ScenarioResult) -> str:
+    """Render how a scenario ended. A scenario has "failed"; only a promise is "broken"."""
+    return verdict_badge(VERDICT_BY_STATUS[result.status], label=STATUS_LABELS[result.status])
 
 
 def status_symbol(status: str) -> str:

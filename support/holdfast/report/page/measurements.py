@@ -7,6 +7,7 @@ from collections.abc import Sequence
 from holdfast.facts.metrics import LatencyStats, RunUsage, WorkloadUsage
 from holdfast.report.model import RunReport, restore_rows
 from holdfast.report.page.markup import escape_text, small, table
+from holdfast.report.timeline.svg import endpoint_label
 
 _LATENCY_NOTE = """Response times are measured by the observer, from each request's scheduled start. holdfast sets
 the request rate, so the responses per second do not show the system's capacity unless some requests fail."""
@@ -25,7 +26,7 @@ def _latency_cells(stats: LatencyStats) -> Sequence[str]:
     """Return the HTML cells of one row of the latency table."""
     total = stats.served + stats.failed
     throughput = f"{stats.served / stats.seconds:.1f}" if stats.seconds else ""
-    cells = [escape_text(stats.who) + small(escape_text(stats.when)), f"{total:,}", throughput]
+    cells = [escape_text(endpoint_label(stats.who)) + small(escape_text(stats.when)), f"{total:,}", throughput]
     for latency in (stats.average, stats.percentile_ms(95), stats.percentile_ms(99)):
         cells.append(f"{latency:,.0f} ms" if stats.served else "no answer")
     cells.append(f"{100 * stats.failed / total:.2f} %")

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import base64
 
-from holdfast.facts.outages import describe_outage
+from holdfast.facts.outages import PublishedOutage, describe_outage
 from holdfast.report.model import VERDICT_BY_STATUS, RunReport, ScenarioReport, describe_lost_writes
 from holdfast.report.page.markup import (
     bullets,
@@ -27,7 +27,7 @@ _MAX_STEPS_BEFORE_FAILURE = 5  # earlier ones are folded away
 
 def render_origin(run: RunReport, result: ScenarioResult) -> str:
     """Render a shipped scenario's target and promises, or the feature and location of a team's scenario."""
-    places = [result.user_location] if result.user_location else result.promises
+    places = [result.user_location] if result.user_location and not run.is_watch else result.promises
     return escape_target_name(run.target_name_of(result)) + render_promise_ids(places)
 
 
@@ -55,23 +55,29 @@ def _step_list(items: list[str]) -> str:
 
 def render_downtime(check: ScenarioReport) -> str:
     """Render a scenario's first outages with their limits, or return "" if none was measured."""
-    endpoints = {fault_outage.outage.who for fault_outage in check.outages}
+    outages = [fault_outage.outage for fault_outage in check.outages]
+    shown = [*outages[:_MAX_OUTAGES], *check.doubtful_outages[:_MAX_OUTAGES]]
+    has_several_endpoints = len({outage.who for outage in (*outages, *shown)}) > 1
     paragraphs = []
-    for fault_outage in check.outages[:_MAX_OUTAGES]:
-        outage = fault_outage.outage
-        text = describe_outage(outage, "served again " if outage.after and outage.most is not None else "down for ")
-        if outage.after:
-            text += f" after {outage.after}"
-        if outage.another:
-            text = f"another outage: {text}"
-        if outage.one_of_several or len(endpoints) > 1:
+    for outage in shown:
+        text = _describe_with_limit(outage)
+        if outage.one_of_several or has_several_endpoints:
             text = f"{endpoint_label(outage.who)}: {text}"
-        if outage.promised is not None:
-            text += f" (limit {outage.promised:g} s)"
         paragraphs.append(f"<p>{escape_capitalised(text)}</p>")
-    if len(check.outages) > _MAX_OUTAGES:
-        paragraphs.append(small(f"and {len(check.outages) - _MAX_OUTAGES} more in the table of downtimes"))
+    if len(outages) > _MAX_OUTAGES:
+        paragraphs.append(small(f"and {len(outages) - _MAX_OUTAGES} more in the table of downtimes"))
     return "".join(paragraphs)
+
+
+def _describe_with_limit(outage: PublishedOutage) -> str:
+    text = describe_outage(outage, "served again " if outage.after and outage.most is not None else "down for ")
+    if outage.after:
+        text += f" after {outage.after}"
+    if outage.is_stall:
+        text = f"slow again: {text}" if outage.another else f"slow: {text}"
+    elif outage.another:
+        text = f"another outage: {text}"
+    return text if outage.promised is None else f"{text} (limit {outage.promised:g} s)"
 
 
 def render_timeline(check: ScenarioReport) -> str:
@@ -104,17 +110,17 @@ def render_survived_faults(run: RunReport) -> str:
 
 
 def render_other_passes(run: RunReport) -> str:
-    """List the scenarios that have passed and have no timeline, by feature."""
-    by_feature: dict[tuple[str, str], list[str]] = {}
+    """List the scenarios that have passed and have no timeline, by target.
+
+    A feature's title would be no heading for them: it claims what all of its scenarios show together.
+    """
+    by_target: dict[str, list[str]] = {}
     for check in run.checks:
         if check.verdict == "kept" and not check.has_timeline:
             result = check.result
             item = status_symbol(result.status) + link(result, escape_text(result.name))
-            feature = result.feature.removesuffix(f" ({result.subject})")  # the target is named below it
-            by_feature.setdefault((run.target_name_of(result), feature), []).append(item)
+            by_target.setdefault(run.target_name_of(result), []).append(item)
     groups = ""
-    for (target, feature), items in by_feature.items():
-        needs_target = len(run.subjects) > 1 and target != feature
-        origin = small(escape_target_name(target)) if needs_target else ""
-        groups += f"<div><h3>{escape_text(feature)}</h3>{origin}{bullets(items)}</div>"
-    return f'<div class="passes kept">{groups}</div>' if groups else ""
+    for target, items in by_target.items():
+        groups += f'<div class="passes kept"><h3>{escape_target_name(target)}</h3>{bullets(items)}</div>'
+    return groups

@@ -2,6 +2,7 @@
 
 from holdfast.report.timeline.canvas import DARK_COLOURS, LIGHT_COLOURS, TIMELINE_STYLE
 
+VIEWPORT = '<meta name="viewport" content="width=device-width,initial-scale=1">'  # or a phone shows the wide layout
 _COLOURS = f"""#first{{{LIGHT_COLOURS}}}
 @media screen and (prefers-color-scheme:dark){{#first{{{DARK_COLOURS};color-scheme:dark}}}}"""
 # The page overlays Allure's pages, whose CSS resets every element.
@@ -11,7 +12,7 @@ _FRAME = """
 border-radius:0 .4rem .4rem 0;font:14px system-ui,sans-serif;text-decoration:none}
 html:not(.first) #to-first{display:block}html.first #app{visibility:hidden}
 html.first #first{display:block;background:var(--paper);color:var(--ink);font:15px/1.5 system-ui,sans-serif;
---tone:var(--soft);overflow-wrap:anywhere}
+--tone:var(--soft);overflow-wrap:anywhere;outline:0}
 @media screen{html.first,html.first body{overflow:hidden}
 html.first #first{position:fixed;inset:0;z-index:10;overflow:auto}}
 #first>div{max-width:82em;margin:0 auto;padding:.7em 1.6em 4em}
@@ -51,7 +52,10 @@ background:var(--tone);color:var(--paper)}
 #first .overview li{display:grid;grid-template-columns:1em 2fr 3fr;gap:.2em 1em;margin:0;padding:.55em .6em;
 border-top:1px solid var(--line)}#first .overview small{font-size:.93em}
 #first button{font:inherit;font-weight:600;color:var(--link);text-align:left;background:none;border:0;padding:0;
-cursor:pointer}
+cursor:pointer}#first nav button{font-weight:400}#first .copy{display:block;margin-left:auto;font-size:.87em}
+#first :is(a,button,summary):focus-visible{outline:2px solid var(--link);outline-offset:2px}
+#first .reason{font-size:1.08em;margin:-.3em 0 .8em}
+#first .unchecked{margin:.6em 0 1em;padding:.4em .9em;background:var(--shade);border-radius:.35em;font-size:.93em}
 """
 _SCENARIOS = """
 #first :is(.card,.tile){border:1px solid var(--line);border-radius:.5em;padding:.9em 1.2em;min-width:0}
@@ -73,8 +77,8 @@ line-height:1.4;align-items:baseline;align-content:start}
 #first figcaption ul{list-style:none;padding:0;color:var(--soft);font-size:.8em}#first figcaption li{margin:0}
 #first .tiles{display:grid;grid-template-columns:repeat(auto-fit,minmax(30em,1fr));gap:1em;margin-bottom:1.5em}
 #first .tile>p{font-size:.93em}#first :is(.tile h3,.passes li){display:grid;grid-template-columns:1.4em 1fr}
-#first .passes{columns:28em;column-gap:2.5em;font-size:.93em}#first .passes div{break-inside:avoid;padding-bottom:.9em}
-#first .passes ul{padding:0}#first .passes a{color:inherit}
+#first .passes{font-size:.93em;padding-bottom:.9em}#first .passes li{break-inside:avoid;margin:0;padding:.12em 0}
+#first .passes ul{columns:28em;column-gap:2.5em;padding:0}#first .passes a{color:inherit}
 """
 _TABLES = """
 #first table{border-collapse:collapse;width:100%;table-layout:fixed;margin:.4em 0 1.2em;font-size:.93em}
@@ -100,6 +104,8 @@ border-top:1px solid var(--line)}
 #first .trend path{stroke:var(--ink);stroke-width:1.2}
 #first .promises thead th:nth-child(2){width:26%}#first .promises thead th:nth-child(3){width:17%}
 #first .skips thead th+th{width:45%}#first .facts thead{display:none}#first .facts th{width:16em;color:var(--soft)}
+#first .watch thead th:first-child{width:28%}#first .watch thead th:nth-child(2){width:11%}
+#first .runs .counts{margin:0}
 #first .numbers :is(td,thead th+th){text-align:right}#first .numbers thead th:first-child{width:28%}
 """
 _NARROW_SCREEN = """
@@ -112,7 +118,7 @@ _NARROW_SCREEN = """
 #first table[class] tbody :is(th,td){border:0;padding:.15em 0;text-align:left;width:auto}
 #first table:not(.skips) tbody th{font-weight:600}
 #first table td[data-head]{display:grid;grid-template-columns:3.5em 1fr;gap:.8em;align-items:baseline}
-#first .costs td[data-head]{grid-template-columns:8.5em 1fr}
+#first :is(.costs,.watch,.runs) td[data-head]{grid-template-columns:8.5em 1fr}
 #first td[data-head]::before{content:attr(data-head);color:var(--soft);font-size:.9em}
 #first table:is(.matrix,.numbers) td[data-head]{grid-template-columns:1fr auto}
 #first table.matrix tbody td{padding:.3em .5em;margin-top:2px;font-size:1em}#first .matrix td::before{color:inherit}
@@ -125,7 +131,7 @@ _PRINT = """
 @page{margin:15mm 12mm;@bottom-right{content:"Page " counter(page) " of " counter(pages);font:8pt sans-serif;
 color:#5b6470}}
 @media print{html.first,html.first body{height:auto;min-height:0;overflow:visible;background:#fff;color-scheme:light}
-html.first body>:not(#first),html.first #first nav{display:none}html.first #first{font-size:8.5pt}
+html.first body>:not(#first),html.first #first :is(nav,.copy){display:none}html.first #first{font-size:8.5pt}
 #first>div{max-width:none;padding:0}#first a{color:inherit;text-decoration:none}
 #first :is(tr,.card,.tile,.matrix,section:last-child){break-inside:avoid}#first :is(h2,h3,h2+p,thead){break-after:avoid}
 #first .costs tr:has(th:empty){break-before:avoid}#first .matrix thead th+th{font-size:.78em}}

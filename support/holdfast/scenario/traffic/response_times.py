@@ -8,10 +8,9 @@ from math import inf
 from statistics import median_low
 
 from holdfast.facts.caveats import attach_caveat
-from holdfast.facts.metrics import LatencyStats
+from holdfast.facts.metrics import NORMAL, LatencyStats
 from holdfast.verdicts.attempts import Attempt, Journal
 
-NORMAL = "in normal operation"
 _DISTURBED = "during a fault, a change or the recovery"
 
 
