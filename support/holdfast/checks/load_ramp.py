@@ -10,9 +10,10 @@ from hamcrest import equal_to
 from holdfast.base.errors import Unknown
 from holdfast.checks.served import RequestStatistics
 from holdfast.facts.attach import attach_table
+from holdfast.facts.metrics import NORMAL
 from holdfast.observer.load import LoadResult
 from holdfast.scenario.injection.injector import injector
-from holdfast.scenario.traffic.response_times import NORMAL, summarise_response_times
+from holdfast.scenario.traffic.response_times import summarise_response_times
 from holdfast.scenario.world import World
 
 _GENERATOR_OVERHEAD_S = 60.0  # for the load generator to start and stop

@@ -31,10 +31,11 @@ from holdfast.checks.autoscaler.scaling import read_settings
 from holdfast.checks.quota.quota import pod_quota_shortfalls, read_quota
 from holdfast.clusters import load_generator
 from holdfast.facts.attach import attach_measurements
+from holdfast.facts.metrics import NORMAL
 from holdfast.faults.load import LoadSpikeFault
 from holdfast.observer.load import Generator, LoadPlan, LoadRun, merge_load_results
 from holdfast.scenario.injection.injector import injector
-from holdfast.scenario.traffic.response_times import NORMAL, summarise_response_times
+from holdfast.scenario.traffic.response_times import summarise_response_times
 from holdfast.scenario.traffic.watch import FULL_RECOVERY_S
 from holdfast.scenario.world import World
 
