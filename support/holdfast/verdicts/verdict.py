@@ -293,7 +293,7 @@ def compute_service_statistics(attempts: Sequence[Attempt], since: float, until:
         failed=len(failures),
         p50=percentile(latencies, 0.5),
         p95=percentile(latencies, 0.95),
-        errors=dict(Counter(failure.error for failure in failures)),
+        errors=dict(Counter(failure.describe_failure() for failure in failures)),
         latencies=latencies,
         failed_unsent=sum(failure.weight - 1 for failure in failures),
         served_unsent=sum(success.weight - 1 for success in successes),

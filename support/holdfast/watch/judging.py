@@ -8,7 +8,6 @@ from dataclasses import replace
 from decimal import Decimal
 from math import inf
 
-from holdfast.base.english import without_markup
 from holdfast.base.errors import Broken, Unknown, explanation_of
 from holdfast.base.expect import expect
 from holdfast.base.explanation import Explanation
@@ -181,8 +180,7 @@ def _assert_failure_count(world: World, statistics: served.RequestStatistics, at
 
 
 def _error_lines(statistics: served.RequestStatistics) -> list[str]:
-    """Return the most frequent errors, each on one line and without the markup of an error page."""
-    return [without_markup(error) for error in statistics.errors[:_MAX_ERRORS_SHOWN]]
+    return list(statistics.errors[:_MAX_ERRORS_SHOWN])
 
 
 def assert_sessions_survive(world: World) -> None:

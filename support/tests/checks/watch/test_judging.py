@@ -211,7 +211,7 @@ def test_an_outage_under_our_own_load_is_shown(tmp_path: Path, monkeypatch: pyte
     monkeypatch.setattr("allure.attach", attach)
     journal = simulate(LoadSheddingServer(capacity_during_fault(10)), 70)
     world = watched()
-    world.traffic = Traffic(MagicMock(journal=journal, marks=journal.marks), "", PAGE)
+    world.traffic = Traffic(MagicMock(journal=journal, marks=journal.marks, to_suite_time=float), "", PAGE)
     world.traffic.running_probes.final_journal = journal
     world.incident = ChangeIncident(world, world.traffic, None)
     world.incident.injection = MagicMock(before="fault")
