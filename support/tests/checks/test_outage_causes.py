@@ -69,7 +69,7 @@ def test_other_errors_of_new_pods_do_not_blame_the_probe(start, status):
 @pytest.mark.parametrize("status", [0, 502, 503])
 def test_requests_without_a_response_are_connected_with_the_pod_that_stopped(status):
     (text,) = said(ROLLING, 9.5, 10.5, status)
-    assert text.startswith("at the same time, a pod of the server was stopped with requests in flight: 10 of the 10")
+    assert text.startswith("at the same time, a pod of the server was stopped with requests in flight")
 
 
 def test_requests_that_hang_during_a_job_suggest_a_lock():
@@ -177,7 +177,7 @@ def test_only_new_or_multiplied_problems_are_quoted_once_for_each_workload():
     logs = [
         log_of("web", *usual, *errors, *reasons),
         log_of("pooler", *pooler),
-        log_of("cron", (31, "started"), *usual),
+        log_of("cron", (31, "DeprecationWarning at the start"), *usual),
     ]
     lines = find_notable_lines(logs, (0, 70), (30, 40))
     assert [(line.log.workload, line.count) for line in lines] == [("pooler", 40), ("web", 8)]

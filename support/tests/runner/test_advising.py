@@ -159,9 +159,9 @@ def test_a_sidecars_hook_does_not_clear_the_server(tmp_path, home):
     sidecar, server = home.objects["deployments", SPACE, "notes"]["spec"]["template"]["spec"]["containers"]
     sidecar["lifecycle"], server["lifecycle"] = {"preStop": {"sleep": {"seconds": 5}}}, {}
     system = world_of(tmp_path, home, PROFILE).installation
-    assert "no preStop hook" in "".join(map(str, causes._early_exit_findings(system, "server")))
+    assert "no preStop hook" in "".join(map(str, causes.early_exit_findings(system, "server")))
     sidecar["lifecycle"], server["lifecycle"] = {}, sidecar["lifecycle"]
-    assert not causes._early_exit_findings(system, "server")
+    assert not causes.early_exit_findings(system, "server")
 
 
 def test_a_teams_own_scenario_gets_the_fixes_of_a_similar_promise(tmp_path, home, monkeypatch):

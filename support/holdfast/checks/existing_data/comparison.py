@@ -6,7 +6,7 @@ follows the removal of its records.
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from contextlib import closing
 from dataclasses import dataclass
 
@@ -24,6 +24,7 @@ from holdfast.scenario.world import World
 DISCARD_SNAPSHOT = "discard the hashes of the existing data"  # the name of the clean-up
 _UNAVAILABLE_S = 10.0  # how long to retry after the change, when a pooler or a proxy may still be reconnecting
 _RETRY_INTERVAL_S = 1.0
+_RESTORE = "Restore the data first. Another run would take it as it is now, and pass."
 _IF_INTENDED = (
     "If customers, holdfast's journey or the change itself are meant to alter these rows, select only the rows and "
     "columns that must stay. `compare: nothing_missing` allows new rows."
@@ -62,7 +63,7 @@ def take_snapshot(world: World) -> None:
     world.things.put(DataSnapshot(entries, fingerprints))
 
 
-def assert_unchanged(world: World, *, own_records_remain: bool) -> None:
+def assert_unchanged(world: World, *, own_records_remain: bool, causes: Sequence[str] = ()) -> None:
     """Read every entry again. Raise Broken if one has changed, and otherwise Unknown if one cannot be judged."""
     results = _compare_with_snapshot(world, own_records_remain=own_records_remain)
     attach_compared_data(results)
@@ -72,10 +73,13 @@ def assert_unchanged(world: World, *, own_records_remain: bool) -> None:
         return
     first, *others = failures
     state = "has changed" if broken else "could not be checked"
+    remedies = [_RESTORE] if broken else []
+    remedies += dict.fromkeys(failure.remedy for failure in failures if failure.remedy)
     explanation = Explanation(
         f'The existing data "{first.name}" {state}: {first.outcome}.',
+        causes=causes if broken else (),
         observations=[str(other) for other in others],
-        remedies=list(dict.fromkeys(failure.remedy for failure in failures if failure.remedy)),
+        remedies=remedies,
     )
     raise Broken(explanation) if broken else Unknown(explanation)
 

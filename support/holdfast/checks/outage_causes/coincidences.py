@@ -75,8 +75,8 @@ def _explain_by_rollout(
     of_new_pods = [failure for failure in failures if any(_is_new_and_ready(period, failure) for period in periods)]
     if len(cut_off) >= _MOST * len(failures):
         text = (
-            f"at the same time, a pod of {the(workload)} was stopped with requests in flight: {len(cut_off)} of the "
-            f"{counted(len(outage.failures), 'failed request')} came as it stopped"
+            f"at the same time, a pod of {the(workload)} was stopped with requests in flight or on their way, so it "
+            "may have lacked a preStop delay"
         )
         yield Coincidence(text, Pattern.STOPPED_IN_FLIGHT, workload)
     elif len(of_new_pods) >= _MIN_SHARE * len(failures):

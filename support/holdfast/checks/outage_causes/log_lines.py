@@ -11,11 +11,12 @@ from datetime import datetime
 from holdfast.platforms.instances import InstanceLog
 
 _MULTIPLIED = 5  # times the rate outside the outages
+_MIN_REPEATS = 3  # of a line that names no reason, such as a warning that each pod logs when it starts
 _PROBLEM = re.compile(
     r"error|fatal|panic|warn|exception|fail|refus|denied|timed? ?out|too many|no more|unavailable|deadlock|\block\b",
     re.IGNORECASE,
 )
-_NAMES_A_REASON = re.compile(r"\w(Error|Exception): |FATAL|PANIC|too many|no more|deadlock|\block\b")
+_NAMES_A_REASON = re.compile(r"\w(Error|Exception): |ERROR:|FATAL|PANIC|too many|no more|deadlock|\block\b")
 # What holdfast's own PostgreSQL writer causes.
 _OWN_DOING = re.compile(r"parameter .{1,2}pool_version|canceling the wait for synchronous|due to administrator command")
 _VARIABLE_PART = re.compile(r"\w*\d\w*")  # times, addresses and ids
@@ -55,6 +56,7 @@ def find_notable_lines(
         for kind, count in during.items()
         if count / outage_s > _MULTIPLIED * otherwise[kind] / other_s and count > otherwise[kind]
     ]
+    notable = [line for line in notable if line.count >= _MIN_REPEATS or _NAMES_A_REASON.search(line.text)]
     notable.sort(key=lambda line: (not _NAMES_A_REASON.search(line.text), -line.count))
     best_by_workload: dict[str, NotableLine] = {}
     for line in notable:

@@ -186,7 +186,7 @@ def assert_every_write_once(world: World) -> None:
             )
             remedy = "Raise `wait_s` of the reading action, or lower most_per_second."
             raise Unknown(Explanation(headline, remedies=[remedy])) from broken
-        raise _report_wrong_writes(incident, ledger, broken, reader.waited) from broken
+        raise _report_wrong_writes(world, incident, ledger, broken, reader.waited) from broken
     journal = traffic.running_probes.final_journal
     if journal and journal.end_reason == JOURNEY_LIMIT_MESSAGE:  # the fault may have outlasted the writes
         raise Unknown(f"the test traffic was interrupted: {JOURNEY_LIMIT_MESSAGE}")
@@ -219,7 +219,7 @@ def _warn_of_undetectable_duplicates(traffic: JourneyTraffic) -> None:
 
 
 def _report_wrong_writes(
-    incident: Incident | _FaultWithoutIncident, ledger: LedgerVerdict, broken: Broken, waited: float
+    world: World, incident: Incident | _FaultWithoutIncident, ledger: LedgerVerdict, broken: Broken, waited: float
 ) -> Broken:
     """Attach the wrong writes, mark the lost ones in the traffic, and return the error that explains them."""
     traffic = incident.traffic
@@ -247,7 +247,7 @@ def _report_wrong_writes(
         explanation = replace(
             explanation,
             headline=f"{headline} {when.capitalize()}.",
-            causes=[*explanation.causes, *diagnose_lost_writes(incident.world, traffic, lost)],
+            causes=[*explanation.causes, *diagnose_lost_writes(world, traffic, lost)],
             observations=[*explanation.observations, response],
         )
     return Broken(explanation, broken.timeline)

@@ -52,7 +52,7 @@ class WatchedData:
     """The scenario that compares the `existing_data` of one profile. It sends no traffic."""
 
     target: FeatureTarget
-    section: str = "data"
+    section: str = "existing data"
 
     def __str__(self) -> str:
         return str(self.target)

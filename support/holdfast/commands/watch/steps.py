@@ -18,12 +18,15 @@ from holdfast.journeys.client import traffic as client_traffic
 from holdfast.language.grammar import given, then, when
 from holdfast.profiles.watch import parse_duration
 from holdfast.runner.feature_targets import target_of_feature
+from holdfast.runner.host_cpu import CpuTicks
 from holdfast.scenario.cleanup.left_data import RecordsRemain
 from holdfast.scenario.traffic.traffic_guard import guard_of, start_traffic
 from holdfast.scenario.world import Context, World
 from holdfast.stores.common.base_store import begin_writing, find_any_store
 from holdfast.watch import judging
-from holdfast.watch.change import TeamChange, measure_change
+from holdfast.watch.change import TeamChange, measure_change, record_changes
+from holdfast.watch.changes.history import history_from
+from holdfast.watch.changes.log import ChangeLog
 
 
 def _connect(world: World) -> CoordinatedChange:
@@ -84,7 +87,9 @@ def store_is_written_to(context: Context) -> None:
 def existing_data_is_read(context: Context) -> None:
     """Read the profile's `existing_data`, before any traffic starts."""
     change = _connect(context.world)
+    context.world.things.take(CpuTicks)  # a busy machine explains no changed data
     comparison.take_snapshot(context.world)
+    record_changes(context.world)
     change.await_first_reading()
 
 
@@ -98,7 +103,9 @@ def change_is_over(context: Context) -> None:
 def existing_data_has_survived(context: Context) -> None:
     """The profile's `existing_data` is as it was before the change."""
     change = context.world.things.get(CoordinatedChange)
-    comparison.assert_unchanged(context.world, own_records_remain=change.do_records_remain())
+    (log,) = context.world.things.take(ChangeLog)  # the other scenarios report it
+    causes = [f"at the same time, the {job.name} ran" for job in history_from(log, {}, {}).jobs]
+    comparison.assert_unchanged(context.world, own_records_remain=change.do_records_remain(), causes=causes)
 
 
 @when("the watched change is made")
