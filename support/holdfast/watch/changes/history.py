@@ -28,7 +28,7 @@ def history_from(
     platform to their names in the profile.
     """
     changes_by_workload: dict[str, list[LoggedChange]] = {workload: [] for workload in ready_before}
-    others = []
+    others: list[LoggedChange] = []
     for logged in log.stored(with_unrelated=False):
         workload = workload_by_owner.get((logged.namespace, logged.owner))
         (changes_by_workload[workload] if workload else others).append(logged)
