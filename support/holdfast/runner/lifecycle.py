@@ -367,12 +367,13 @@ def _diagnose_platform(world: World) -> None:
     try:
         causes: list[Complaint] = [*describe_faults_of_other_runs(world.installation), *unexplained_restarts(world)]
         problems = known_causes(world.installation)
-        if is_fault_ongoing(world):  # what was found may be the run's own doing
+        is_change = isinstance(world.find_incident(Incident), ChangeIncident)  # its steps have named the causes
+        if is_change or is_fault_ongoing(world):  # what was found may be intended
             meanwhile = problems
         else:
             causes += problems
             meanwhile = []
-        if not isinstance(world.find_incident(Incident), ChangeIncident):  # its steps have named the causes
+        if not is_change:
             for traffic in world.all_traffic:
                 found = diagnose_outages(world, traffic)  # the label "Meanwhile" already says when
                 meanwhile += [str(each).removeprefix("at the same time, ") for each in found]

@@ -149,10 +149,10 @@ def feature_text(scenario: WatchedScenario, limits: WatchLimits) -> str:
 
 def _traffic_feature(traffic: WatchedTraffic, limits: WatchLimits) -> str:
     checks = ["each confirmed write is read back"] if traffic.writes else []
+    if traffic.signs_in:  # before the failed requests, which it explains
+        checks.append("customers stay signed in")
     checks.append(f"outages are limited to {limits.max_downtime}" if limits.max_downtime else "outages are reported")
     checks.append(f"failures are limited to {limits.max_failed}" if limits.max_failed else "failures are reported")
-    if traffic.signs_in:
-        checks.append("customers stay signed in")
     if limits.max_latency:
         checks.append(f"p95 latency is limited to {limits.max_latency}")
     checks.append(f"the change has settled within {limits.settle_timeout}")
