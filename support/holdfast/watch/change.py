@@ -186,8 +186,9 @@ def _history_of(world: World, log: ChangeLog, ready_before: Mapping[str, Sequenc
 
 
 def _quote_failed_jobs(world: World) -> list[str]:
-    periods = [(job.start, job.end) for job in world.things.get(PlatformHistory).jobs if job.has_failed]
-    return list(quote_logs(world.installation, periods)) if periods else []
+    history = world.things.get(PlatformHistory)
+    periods = [(job.start, job.end) for job in history.jobs if job.has_failed]
+    return list(quote_logs(world.installation, periods, history.began_at)) if periods else []
 
 
 def record_changes(world: World) -> Recorder:

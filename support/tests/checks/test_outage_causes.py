@@ -184,6 +184,18 @@ def test_only_new_or_multiplied_problems_are_quoted_once_for_each_workload():
     assert lines[1].text == "OperationalError: connection 32 failed"
 
 
+@pytest.mark.parametrize(("first_at", "counts"), [(22, [3]), (5, [])])
+def test_an_error_that_began_with_the_change_is_quoted_although_it_outlasts_the_outage(first_at, counts):
+    log = log_of("db", *((at, "FATAL: too many connections") for at in range(first_at, 50)))
+    assert [line.count for line in find_notable_lines([log], (0, 50), (30, 32), usual_until=20)] == counts
+
+
+def test_new_pods_that_refuse_connections_are_not_taken_for_the_old_ones():
+    second = [(at + 1, group, kind, f"{pod}2") for at, group, kind, pod in ROLLING[:1]]
+    (text,) = said([*ROLLING[:2], *second, (15, WEB, ChangeKind.POD_GONE, "pod old")], 9.5, 15, 0)
+    assert "readiness probe" in text
+
+
 def test_a_line_that_belongs_to_every_outage_is_still_quoted():
     log = log_of("web", *((at, "ERROR no connection") for at in (*range(10, 19), *range(30, 40))))
     assert [line.count for line in find_notable_lines([log], (0, 70), (30, 40), [(10, 20)])] == [10]
@@ -198,6 +210,6 @@ def test_a_quoted_line_has_no_secret(can_read_secrets):
     system.platform.log_masker.return_value = OutputMasker(["open-sesame-4711"])
     if not can_read_secrets:
         system.platform.log_masker.side_effect = Forbidden(403, "Forbidden", "secrets")
-    quotes = list(quote_logs(system, [(SYSTEM_CLOCK.now() - 10, SYSTEM_CLOCK.now())]))
+    quotes = list(quote_logs(system, [(SYSTEM_CLOCK.now() - 10, SYSTEM_CLOCK.now())], 0))
     assert len(quotes) == can_read_secrets
     assert not any("ope" in quote for quote in quotes)

@@ -37,6 +37,7 @@ _MAX_LOG_LINES = 3
 _MAX_LINE_LENGTH = 240
 _LOG_MARGIN_S = 1.0  # for clocks that differ, and for a line that precedes the first failed request
 _LOG_BASELINE_S = 20.0  # before and after an outage, to show which lines are usual
+_MAX_LEAD_S = 60.0  # how long before an outage its error may first appear in a log
 _UNREADABLE = (ApiError, Skipped, Unknown)  # a diagnosis must not hide the failure that it is about
 
 
@@ -54,7 +55,8 @@ def diagnose_outages(world: World, traffic: Traffic) -> list[Complaint]:
                     explained.add(kind)
                     causes.extend([found.text, *_settings_behind(world.installation, found)])
             if outage is outages[0]:
-                causes.extend(quote_logs(world.installation, [(each.start, each.end) for each in outages]))
+                periods = [(each.start, each.end) for each in outages]
+                causes.extend(quote_logs(world.installation, periods, history.began_at))
     return causes
 
 
@@ -66,26 +68,29 @@ def _settings_behind(system: Installation, found: Coincidence) -> Sequence[Compl
                 case Pattern.NO_READY_POD:
                     return web_causes.rollout_gap_findings(system, found.workload)
                 case Pattern.STOPPED_IN_FLIGHT:
-                    return web_causes.early_exit_findings(system, found.workload)
+                    without_probe = web_causes.readiness_probe_findings(system, found.workload)  # that looks the same
+                    return [*without_probe, *web_causes.early_exit_findings(system, found.workload)]
                 case Pattern.READY_TOO_EARLY:
                     return web_causes.readiness_probe_findings(system, found.workload)
     return ()
 
 
-def quote_logs(system: Installation, periods: Sequence[Period]) -> Iterator[str]:
+def quote_logs(system: Installation, periods: Sequence[Period], began_at: float) -> Iterator[str]:
     """Yield a masked sentence for each log line that is new or frequent in the first of these periods.
 
-    They are on the runner's clock. Nothing is quoted from logs whose secrets cannot be read.
+    `began_at` is the start of the change or fault. All times are on the runner's clock. Nothing is quoted from logs
+    whose secrets cannot be read.
     """
     now = system.platform.timestamp()
     offset = now - SYSTEM_CLOCK.now()
     outage, *others = [(start + offset - _LOG_MARGIN_S, end + offset + _LOG_MARGIN_S) for start, end in periods]
-    read = outage[0] - _LOG_BASELINE_S, min(now + _LOG_MARGIN_S, outage[1] + _LOG_BASELINE_S)
+    usual_until = min(outage[0], max(began_at + offset, outage[0] - _MAX_LEAD_S))
+    read = usual_until - _LOG_BASELINE_S, min(now + _LOG_MARGIN_S, outage[1] + _LOG_BASELINE_S)
     masker_for = functools.cache(functools.partial(system.platform.log_masker, system.profile))
     with suppress(ApiError):
         since, until = (datetime.fromtimestamp(moment, UTC) for moment in read)
         logs = system.platform.logs_between(system.profile, since, until)
-        for line in find_notable_lines(logs, read, outage, others)[:_MAX_LOG_LINES]:
+        for line in find_notable_lines(logs, read, outage, others, usual_until)[:_MAX_LOG_LINES]:
             text = " ".join(COLOUR_CODE.sub("", masker_for(line.log.namespace).mask(line.text)).split())
             if len(text) > _MAX_LINE_LENGTH:
                 text = f"{text[: _MAX_LINE_LENGTH - 3]}..."

@@ -18,6 +18,7 @@ _POLL_S = 1.5  # a change of a pod is seen up to this much later
 _PROXY_UPDATE_S = 2.0  # until every proxy has dropped a pod
 _AFTER_STOP_S = 5.0  # until clients have noticed a lost pod or dependency
 _UNCOMMITTED_S = 2.0  # how long before a pod stops its confirmed writes may still be in memory
+_MIN_LOCK_S = 3.0  # a shorter hang has too many other causes
 _MIN_SHARE = 0.3  # of an outage's failures; a coincidence with fewer explains too little
 _MOST = 0.8
 # What a client gets from a pod that is starting or stopping, directly or through a proxy. 0 is no response at all.
@@ -73,7 +74,7 @@ def _explain_by_rollout(
     """
     cut_off = [failure for failure in failures if any(_cuts_off(period, failure) for period in periods)]
     of_new_pods = [failure for failure in failures if any(_is_new_and_ready(period, failure) for period in periods)]
-    if len(cut_off) >= _MOST * len(failures):
+    if len(cut_off) >= _MOST * len(failures) and cut_off[-1] is failures[-1]:
         text = (
             f"at the same time, a pod of {the(workload)} was stopped with requests in flight or on their way, so it "
             "may have lacked a preStop delay"
@@ -88,7 +89,7 @@ def _jobs_during(outage: OutagePeriod, history: PlatformHistory) -> Iterator[Coi
         if not outage.overlaps(job.start - _POLL_S, job.end):
             continue
         text = f"at the same time, the {job.name} was running" + (", and failed" if job.has_failed else "")
-        if all(failure.seconds >= _POLL_S for failure in outage.failures):
+        if outage.seconds >= _MIN_LOCK_S and all(failure.seconds >= _POLL_S for failure in outage.failures):
             text += "; requests hung, so a migration may have locked a table"
         yield Coincidence(text)
 
@@ -110,11 +111,10 @@ def _had_ready_pod(failure: Attempt, history: PlatformHistory, workload: str) ->
 
 
 def _cuts_off(period: ReadyPeriod, failure: Attempt) -> bool:
-    """Return whether a request failed just when a pod was told to stop, or when it exited after a delay."""
+    """Return whether a request failed that may have been sent to a pod before the proxies knew that it was stopping."""
     if not period.was_stopped or failure.status not in _NO_BACKEND:
         return False
-    moments = (period.end, period.gone_at)
-    return any(moment - _POLL_S <= failure.end and failure.start <= moment + _PROXY_UPDATE_S for moment in moments)
+    return period.end - _POLL_S <= failure.end and failure.start <= period.end + _PROXY_UPDATE_S
 
 
 def _is_new_and_ready(period: ReadyPeriod, failure: Attempt) -> bool:

@@ -7,6 +7,7 @@ from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from datetime import datetime
+from math import inf
 
 from holdfast.platforms.instances import InstanceLog
 
@@ -34,12 +35,20 @@ class NotableLine:
 
 
 def find_notable_lines(
-    logs: Iterable[InstanceLog], read: Period, outage: Period, other_outages: Sequence[Period] = ()
+    logs: Iterable[InstanceLog],
+    read: Period,
+    outage: Period,
+    other_outages: Sequence[Period] = (),
+    usual_until: float = inf,
 ) -> list[NotableLine]:
-    """Return each workload's most telling line of an outage, the best first. The logs cover the period `read`."""
+    """Return each workload's most telling line of an outage, the best first. The logs cover the period `read`.
+
+    A line that names a reason counts, however often it appears at other times, unless it did before `usual_until`.
+    """
     first_lines: dict[tuple[str, str], tuple[InstanceLog, str]] = {}
     during: Counter[tuple[str, str]] = Counter()
     otherwise: Counter[tuple[str, str]] = Counter()
+    usual = set()
     for log in logs:
         for at, text in _problems_in(log.text):
             kind = log.workload, _VARIABLE_PART.sub("", text)
@@ -48,15 +57,21 @@ def find_notable_lines(
                 first_lines.setdefault(kind, (log, text))
             elif not any(start <= at <= end for start, end in other_outages):
                 otherwise[kind] += 1
+                if at < usual_until:
+                    usual.add(kind)
 
     outage_s = outage[1] - outage[0]
     other_s = max(1.0, read[1] - read[0] - outage_s)
-    notable = [
-        NotableLine(*first_lines[kind], count)
-        for kind, count in during.items()
-        if count / outage_s > _MULTIPLIED * otherwise[kind] / other_s and count > otherwise[kind]
-    ]
-    notable = [line for line in notable if line.count >= _MIN_REPEATS or _NAMES_A_REASON.search(line.text)]
+    notable = []
+    for kind, count in during.items():
+        line = NotableLine(*first_lines[kind], count)
+        has_multiplied = count / outage_s > _MULTIPLIED * otherwise[kind] / other_s and count > otherwise[kind]
+        if _NAMES_A_REASON.search(line.text):
+            is_notable = has_multiplied or kind not in usual
+        else:
+            is_notable = has_multiplied and count >= _MIN_REPEATS
+        if is_notable:
+            notable.append(line)
     notable.sort(key=lambda line: (not _NAMES_A_REASON.search(line.text), -line.count))
     best_by_workload: dict[str, NotableLine] = {}
     for line in notable:
