@@ -7,9 +7,11 @@ from collections.abc import Iterator
 from dataclasses import replace
 from datetime import UTC, datetime
 from pathlib import Path
+from unittest.mock import patch
 
 import pytest
 
+from holdfast.facts.redaction import REDACTOR
 from holdfast.report import first_page, report
 from holdfast.report.earlier_runs import read_earlier_runs
 from holdfast.report.model import read_run
@@ -37,7 +39,8 @@ def page_file(tmp_path_factory: pytest.TempPathFactory) -> Path:
     earlier.write_text("\n".join([history_line(9, "passed", "passed"), "{", history_line(14, "passed", "failed")]))
     run = replace(read_run(results, conclusion.read_run_verdict(results)), command=COMMAND)
     first = first_page.render(run, earlier_runs=read_earlier_runs(earlier, run.started))
-    (folder / "catalogue.html").write_text(conclusion.catalogue_page(run.verdict, "run"))
+    with patch.multiple(REDACTOR, _forms=frozenset(), _normalised_forms=frozenset()):  # other tests register words
+        (folder / "catalogue.html").write_text(conclusion.catalogue_page(run.verdict, "run"))
     history = folder / "history.jsonl"
     return report.build(results, folder / "index.html", run_name="mixture", history=history, first_page=first)
 

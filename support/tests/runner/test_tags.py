@@ -150,6 +150,7 @@ ONLY_FOR_TEAMS = {
     "the autoscaler has the minimum, maximum and target load that the profile lists",
     "the pod gets the default CPU and memory that the profile lists",
     "no data is lost",
+    "the existing data is unchanged",
     "the downtime is at most {limit:Duration}",
     "the downtime is less than {limit:Duration}",
     "the error rate stays below {share:Percent}",

@@ -103,7 +103,7 @@ def change_is_over(context: Context) -> None:
 def existing_data_has_survived(context: Context) -> None:
     """The profile's `existing_data` is as it was before the change."""
     change = context.world.things.get(CoordinatedChange)
-    (log,) = context.world.things.take(ChangeLog)  # the other scenarios report it
+    log = context.world.things.take(ChangeLog)[0]  # the other scenarios report it
     causes = [f"at the same time, the {job.name} ran" for job in history_from(log, {}, {}).jobs]
     comparison.assert_unchanged(context.world, own_records_remain=change.do_records_remain(), causes=causes)
 
