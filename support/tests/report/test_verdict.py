@@ -8,11 +8,13 @@ import re
 from collections import Counter
 from collections.abc import Mapping
 from pathlib import Path
+from unittest.mock import patch
 
 import pytest
 
 from holdfast.base.catalogue import document_items, promises
 from holdfast.base.paths import shipped_dir
+from holdfast.facts.redaction import REDACTOR
 from holdfast.report import catalogue_page
 from holdfast.report.catalogue_page import CatalogueRow, SabotageSummary
 from holdfast.report.proofs import Proof, read_proofs, store_proof
@@ -224,7 +226,8 @@ def test_a_teams_workspace_lists_the_general_promises_and_no_example(tmp_path, m
 
 
 def test_masking_leaves_the_words_of_the_catalogue_alone() -> None:
-    page = conclusion.catalogue_page(None, "none")
+    with patch.multiple(REDACTOR, _forms=frozenset(), _normalised_forms=frozenset()):  # other tests register words
+        page = conclusion.catalogue_page(None, "none")
     assert "DJANGO_SECRET_KEY: each pod generates its own key" in page
     assert re.findall(r".{40}\[redacted\].{20}", page) == []
 
