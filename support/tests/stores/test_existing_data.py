@@ -74,6 +74,12 @@ def test_each_comparison_fails_only_for_its_kind_of_difference(snapshot, shop, c
         assert_unchanged()
 
 
+def test_a_table_that_is_already_empty_cannot_pass(snapshot, shop):
+    shop("TRUNCATE orders")
+    with pytest.raises(Unknown, match="no rows to lose"):
+        snapshot()
+
+
 def test_each_copy_of_a_repeated_row_counts(snapshot, shop):
     assert_unchanged = snapshot("SELECT email FROM orders WHERE email LIKE '%@%' -- all;", compare="nothing_missing")
     shop("DELETE FROM orders WHERE id = 1")

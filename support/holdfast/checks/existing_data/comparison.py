@@ -15,7 +15,6 @@ from holdfast.base.explanation import Explanation
 from holdfast.base.terminal import activity
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
 from holdfast.checks.existing_data.sources import Fingerprint, read_fingerprint
-from holdfast.facts.caveats import attach_caveat
 from holdfast.facts.existing_data import ComparedData, attach_compared_data
 from holdfast.profiles.existing_data import ExistingData
 from holdfast.scenario.platform.row_queries import RowsGone, RowsUnavailable, RowsUnreadable
@@ -24,7 +23,7 @@ from holdfast.scenario.world import World
 DISCARD_SNAPSHOT = "discard the hashes of the existing data"  # the name of the clean-up
 _UNAVAILABLE_S = 10.0  # how long to retry after the change, when a pooler or a proxy may still be reconnecting
 _RETRY_INTERVAL_S = 1.0
-_RESTORE = "Restore the data first. Another run would take it as it is now, and pass."
+_RESTORE = "Restore the data first. Another run would start from the rows that are left."
 _IF_INTENDED = (
     "If customers, holdfast's journey or the change itself are meant to alter these rows, select only the rows and "
     "columns that must stay. `compare: nothing_missing` allows new rows."
@@ -55,11 +54,11 @@ def take_snapshot(world: World) -> None:
                 fingerprints[name] = read_fingerprint(world, entry)
             if entry.rows and not fingerprints[name].rows:  # unlike a query, a misspelt JSONPath gives no error
                 raise RowsUnreadable("`rows` selects nothing in the response", "Correct that JSONPath.")
+            if not fingerprints[name].rows:  # it would pass, also after an earlier release has emptied the table
+                raise RowsUnreadable("it has no rows to lose", "Restore the data, or correct or remove this entry.")
         except RowsUnreadable as error:
             headline = f'holdfast could not read the existing data "{name}", so nothing was changed.'
             raise Unknown(Explanation(headline, observations=[error.reason], remedies=error.remedy)) from None
-        if not fingerprints[name].rows:
-            attach_caveat(f'The existing data "{name}" had no rows to lose. Check what it selects.')
     world.things.put(DataSnapshot(entries, fingerprints))
 
 
