@@ -54,7 +54,7 @@ def take_snapshot(world: World) -> None:
                 fingerprints[name] = read_fingerprint(world, entry)
             if entry.rows and not fingerprints[name].rows:  # unlike a query, a misspelt JSONPath gives no error
                 raise RowsUnreadable("`rows` selects nothing in the response", "Correct that JSONPath.")
-            if not fingerprints[name].rows:  # it would pass, also after an earlier release has emptied the table
+            if not fingerprints[name].rows:  # it would pass even if the table was emptied by mistake
                 raise RowsUnreadable("it has no rows to lose", "Restore the data, or correct or remove this entry.")
         except RowsUnreadable as error:
             headline = f'holdfast could not read the existing data "{name}", so nothing was changed.'
