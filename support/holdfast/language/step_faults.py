@@ -7,16 +7,17 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 from contextlib import suppress
+from itertools import chain
 from typing import Any
 
 from behave.step_registry import StepRegistry
 
-from holdfast.base.errors import Unknown
+from holdfast.base.errors import ExplainedError, Unknown
 from holdfast.language import vocabulary
 from holdfast.language.grammar import is_disruptive
 from holdfast.language.own_steps import registry
 from holdfast.profiles.systems import systems_in
-from holdfast.scenario.injection.hits import DeclaredHits, Hit, Hits, has_declared_hits, hits_of
+from holdfast.scenario.injection.hits import NODE_TARGETS, DeclaredHits, Hit, Hits, has_declared_hits, hits_of
 from holdfast.scenario.injection.victim import hits_of_step_arguments
 from holdfast.scenario.world import World
 
@@ -56,6 +57,19 @@ def faults_named_in(steps: Iterable[Any], world: World) -> Iterator[Hit]:
     for match in filter(None, map(registry.find_match, steps)):
         with suppress(Unknown):
             yield from hits_of_step_arguments(world, **_arguments(match)) or ()
+
+
+def may_break_connection_pools(steps: Iterable[Any], world: World) -> bool:
+    """Return False if these steps only replace pods of the website's outermost workload, which no pool connects to."""
+    try:
+        hits_by_step = [resolve_step_faults(registry.find_match(step), world) for step in steps]
+        outermost = tuple(world.installation.website_workloads[:1])
+    except ExplainedError:  # a step will report it
+        return True
+    if None in hits_by_step:
+        return True
+    hits = list(chain.from_iterable(filter(None, hits_by_step)))
+    return not hits or any(hit.seconds or hit.entries != outermost or hit.whom in NODE_TARGETS for hit in hits)
 
 
 def undeclared_fault_errors(step_registry: StepRegistry) -> list[str]:

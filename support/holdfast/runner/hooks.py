@@ -73,8 +73,10 @@ def before_scenario(context: Any, scenario: Any) -> None:
     context_state.store(context, "world", world)
     context.holdfast_around_step = partial(planned_steps.run_step, world, scenario)
     advising.accept_pass_if_fixed(world, scenario)
-    steps_that_may_drain = scenario.all_steps if tags & step_faults.FAULT_TAGS else ()
-    maintenance.avoid_drained_observers(world, step_faults.faults_named_in(steps_that_may_drain, world))
+    steps_with_faults = list(scenario.all_steps) if tags & step_faults.FAULT_TAGS else []
+    maintenance.avoid_drained_observers(world, step_faults.faults_named_in(steps_with_faults, world))
+    if steps_with_faults:
+        world.may_break_connection_pools = step_faults.may_break_connection_pools(steps_with_faults, world)
 
 
 @not_repeated_by_team_hook

@@ -133,6 +133,7 @@ class World:
     remarks: list[str] = field(default_factory=list)
     # What the current step has named as causes. They are reported only if the step fails.
     blamed_findings: list[Finding] = field(default_factory=list)
+    may_break_connection_pools: bool = True  # whether a fault may leave a dead connection inside the application
     ending: bool = False  # whether the current step is the scenario's last
     contradiction: Explanation | str = ""  # how this attempt contradicts an earlier one, if it passes
     # The promises that apply to every scenario, and whether this one has seen them kept.

@@ -9,15 +9,14 @@ from math import ceil, comb, log, sqrt
 
 MIN_BASELINE = 5  # successes before a fault, which show that the service works
 
-_MISS_CHANCE = 0.01  # the probability that a sample misses the one faulty instance
 _SIGNIFICANCE = 0.05
 _Z = 1.96  # the standard deviations of a 95 % confidence interval
 _FULL_SAMPLE = 1000  # with at least so many requests, an error rate gets no test of significance
 
 
-def requests_to_reach(instances: int) -> int:
-    """Return how many requests hit one given instance with a probability of 99 %, if they are balanced at random."""
-    return 1 if instances <= 1 else ceil(log(_MISS_CHANCE) / log(1 - 1 / instances))
+def requests_to_reach(instances: int, miss_chance: float = 0.01) -> int:
+    """Return how many requests it takes to hit one given instance, if they are balanced at random."""
+    return 1 if instances <= 1 else ceil(log(miss_chance) / log(1 - 1 / instances))
 
 
 def excluded_failure_rate(successes: int) -> float:

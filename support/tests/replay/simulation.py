@@ -9,6 +9,7 @@ import json
 import random
 import sys
 from collections import Counter, deque
+from dataclasses import replace
 from itertools import count
 from statistics import median
 from types import SimpleNamespace
@@ -40,9 +41,11 @@ def at_random(among):
     return lambda seq, dice: dice.random() < 1 / among
 
 
+# The fault is the loss of one of the website's four pods. The other defects follow a fault in its database.
+AFTER_LOST_POD = {"none after a lost pod": lambda seq, dice: False, "one bad pod of 4": at_random(4)}
 DEFECTS = {
+    **AFTER_LOST_POD,
     "none": lambda seq, dice: False,
-    "one bad pod of 4": at_random(4),
     "a dead connection of 5, chosen at random": at_random(5),
     "a dead connection of 10, chosen at random": at_random(10),
     "a dead connection of 10, used in turn": in_turn(10),
@@ -109,6 +112,8 @@ def simulate(rate, defect, seed, outage_s=OUTAGE_S):
         patch.setattr(type(SYSTEM_CLOCK), "now", lambda _: agent.time)
         patch.setattr(type(SYSTEM_CLOCK), "sleep", lambda _, seconds: agent.sleep(seconds))
         traffic = Traffic(ProbeRun("simulated", agent, 30.0), "", PAGE)
+        if defect in AFTER_LOST_POD:
+            traffic.specification = replace(traffic.specification, instances=4, pool_size=1)
         traffic.warm_up(Limits().warm_up)
         traffic.fault_watch.fault_began = True
         agent.fault_at = traffic.run.mark("fault")

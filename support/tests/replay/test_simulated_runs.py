@@ -6,10 +6,11 @@ from support.tests.replay.simulation import OUTAGE_S, SLOW, USUAL, simulate
 
 
 @pytest.mark.parametrize("rate", [SLOW, 2.0, 5.0, USUAL])
-def test_a_clean_recovery_is_kept_about_a_minute_after_the_outage(rate):
-    verdict, seconds = simulate(rate, "none", seed=0)
+@pytest.mark.parametrize(("fault", "within_s"), [("none after a lost pod", 45), ("none", 95)])
+def test_a_clean_recovery_is_kept_soon_after_the_outage(rate, fault, within_s):
+    verdict, seconds = simulate(rate, fault, seed=0)
     assert verdict.kept
-    assert seconds <= OUTAGE_S + 65
+    assert seconds <= OUTAGE_S + within_s
 
 
 def test_a_slow_website_that_is_down_too_long_breaks_the_promise():

@@ -132,6 +132,26 @@ def test_the_node_that_a_scenario_drains_is_known_before_its_first_step() -> Non
     assert (hit.means, hit.whom) == (means.DRAIN, Whom.NODE_OF_PRIMARY)
 
 
+POD_KILLED = "a pod of the website is killed without warning"
+
+
+@pytest.mark.parametrize(
+    ("sentences", "may_break"),
+    [
+        ([POD_KILLED], False),
+        (["the primary database is killed without warning"], True),
+        ([POD_KILLED, "the primary database is killed without warning"], True),
+        (["a pod of the website hangs for 10 seconds"], True),
+        ([POD_KILLED, "the price list is torn up"], True),
+    ],
+)
+def test_only_a_replaced_pod_of_the_website_spares_its_connection_pools(sentences, may_break) -> None:
+    steps = [SimpleNamespace(step_type="when", name=name) for name in sentences]
+    with vocabulary.temporary_scope(scope_of(PROFILE)):
+        assert all(registry.find_match(step) for step in steps if "price" not in step.name)
+        assert step_faults.may_break_connection_pools(steps, world_of(FakeApi(), PROFILE, "notes")) is may_break
+
+
 def place(pod: str) -> ContainerRef:
     return ContainerRef(NS, pod, "server")
 

@@ -38,8 +38,12 @@ def test_a_website_with_spare_capacity_keeps_its_samples():
 
 
 def test_a_slow_website_needs_the_requests_of_a_minute_for_a_release():
-    spec = fitted(PAGES, 0.8, at_capacity=True)
-    assert (spec.min_successes, spec.min_requests_in_release, spec.min_requests_during_fault) == (44, 48, 2)
+    spec = fitted(replace(PAGES, instances=4, pool_size=1), 0.8, at_capacity=True)
+    assert (spec.min_successes, spec.min_requests_in_release, spec.min_requests_during_fault) == (25, 48, 2)
+
+
+def test_a_recovery_of_a_slow_website_reaches_each_connection_of_a_pool():
+    assert fitted(PAGES, 0.8, at_capacity=True).min_successes == 66
 
 
 def test_a_low_ceiling_in_the_profile_does_not_lengthen_a_scenario():
@@ -47,7 +51,7 @@ def test_a_low_ceiling_in_the_profile_does_not_lengthen_a_scenario():
 
 
 def test_a_recovery_reaches_every_instance_however_slow_the_traffic_is():
-    assert fitted(replace(PAGES, instances=20), 0.8, at_capacity=True).min_successes == requests_to_reach(20)
+    assert fitted(replace(PAGES, instances=20), 0.8, at_capacity=True).min_successes == 135
 
 
 def meets_limit(failed, requests, percent):
@@ -86,4 +90,4 @@ def test_a_failure_in_a_small_sample_neither_keeps_nor_breaks_a_low_error_rate(f
 
 def test_each_group_of_customers_gets_a_whole_sample():
     spec = replace(PAGES, groups={"page": "/", "page-2": "api"})
-    assert fitted(spec, 0.8, at_capacity=True).min_requests_in_release == 88
+    assert fitted(spec, 0.8, at_capacity=True).min_requests_in_release == 132

@@ -20,6 +20,7 @@ _SINCE_FAULT_S = 15.0
 _RELEASE_S = 60.0
 _DURING_FAULT_S = 2.0
 _FEWEST_DURING_FAULT = 2
+_MISS_CHANCE = 0.001  # it is low, because each failure starts a new streak, which is another chance to miss
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -75,7 +76,7 @@ class TrafficSpec:
         if not journal.concurrency_limit:  # the target has capacity to spare
             rate = max(rate, self.max_rate)
         leading_rate = rate * journal.planned_rates[leading] / steady_rate
-        fewest = max(MIN_BASELINE, requests_to_reach(max(self.instances, self.pool_size)))
+        fewest = max(MIN_BASELINE, requests_to_reach(max(self.instances, self.pool_size), _MISS_CHANCE))
         recovery = max(fewest, ceil(_RECOVERY_S * leading_rate))
         fewest *= len(set(self.groups.values())) or 1  # each group is judged on its share of the following samples
         return replace(

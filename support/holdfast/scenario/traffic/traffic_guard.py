@@ -46,6 +46,8 @@ def start_traffic(world: World, traffic: Traffic) -> None:
     """
     world.traffic = traffic
     traffic.specification = replace(traffic.specification, instances=_count_instances(world))
+    if not world.may_break_connection_pools:
+        traffic.specification = replace(traffic.specification, pool_size=1)
     if traffic.specification.max_rate:
         traffic.specification = replace(
             traffic.specification, max_rate=world.installation.pace(traffic.specification.max_rate)
