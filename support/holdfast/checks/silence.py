@@ -131,7 +131,10 @@ def assert_responses_within(world: World, limit: float) -> None:
                 f"no request needed {dependency.address}: name a `journey` that needs the {dependency.noun}, "
                 "and set `external` to the address that the website's own pods connect to"
             )
-        attach_caveat(f"No request needed the {dependency.label} while it was unreachable, so no timeout was tested.")
+        attach_caveat(
+            f"No request needed the {dependency.label} while it was unreachable, so no timeout was tested. "
+            "To test it, let the `journey` use it."
+        )
 
 
 def _describe_slowest_request(

@@ -14,6 +14,8 @@ from holdfast.verdicts.downtime import format_downtime
 JUDGED_ATTACHMENT = "How long customers waited"
 OBSERVED_ATTACHMENT = "When nobody was served"
 
+_FEW_SUCCESSES = 0.1  # for each failed request
+
 
 @dataclass(frozen=True, slots=True)
 class PublishedOutage:
@@ -46,15 +48,25 @@ class PublishedOutage:
         """Whether responses were held up for a while, but every request succeeded in the end."""
         return self.failed == 0 and not (self.is_pause or self.lost or self.after) and self.most is not None
 
+    @property
+    def is_intermittent(self) -> bool:
+        """Whether a fair share of requests succeeded during the outage, and not just a few as it began or ended."""
+        return self.successes_between > _FEW_SUCCESSES * (self.failed or 0)
+
     def attach(self) -> None:
         """Attach this outage to the running step as JSON."""
-        attach_json(JUDGED_ATTACHMENT, asdict(self))
+        attach_json(JUDGED_ATTACHMENT, _as_json(self))
+
+
+def _as_json(outage: PublishedOutage) -> dict[str, object]:
+    """Return the fields, with times in whole microseconds, as the observer has measured them."""
+    return {name: round(value, 6) if isinstance(value, float) else value for name, value in asdict(outage).items()}
 
 
 def attach_observed(outages: Sequence[PublishedOutage]) -> None:
     """Attach outages that were observed, but that no step has reported, to the running scenario."""
     if outages:
-        attach_json(OBSERVED_ATTACHMENT, [asdict(outage) for outage in outages])
+        attach_json(OBSERVED_ATTACHMENT, [_as_json(outage) for outage in outages])
 
 
 def verdict_of_bounds(outage: PublishedOutage) -> Literal["kept", "broken", "not known"] | None:
@@ -83,7 +95,7 @@ def state_during(outage: PublishedOutage) -> str:
     """Return the words that label an outage on a timeline."""
     if outage.is_stall:
         return "Slow"
-    return "Failing on and off" if outage.successes_between else "Down"
+    return "Failing on and off" if outage.is_intermittent else "Down"
 
 
 def describe_outage(outage: PublishedOutage, duration_prefix: str = "") -> str:
@@ -99,8 +111,8 @@ def describe_outage(outage: PublishedOutage, duration_prefix: str = "") -> str:
         return f"no request failed, but responses stalled for {duration}"
     if outage.failed and outage.promised is None:
         noun = "request" if outage.failed == 1 else "requests"
-        state = "on and off" if outage.successes_between else "down"
+        state = "on and off" if outage.is_intermittent else "down"
         return f"{outage.failed} {noun} failed, {state} for {duration}"
-    if outage.successes_between:
+    if outage.is_intermittent:
         return f"requests failed on and off for {duration}"
     return duration_prefix + duration

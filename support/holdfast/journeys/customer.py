@@ -16,6 +16,7 @@ from holdfast.base.explanation import Detail, Explanation
 from holdfast.base.public_text import PUBLIC_TEXT
 from holdfast.base.terminal import activity
 from holdfast.facts.caveats import attach_caveat
+from holdfast.facts.folders import is_watch_run
 from holdfast.facts.redaction import REDACTOR, redact
 from holdfast.journeys import script
 from holdfast.journeys.script import IdAllocator, Script, Step
@@ -116,7 +117,7 @@ class Customer:
         """
 
         def report_sign_outs() -> None:
-            if times := len(self.forced_sign_ins()):
+            if not is_watch_run() and (times := len(self.forced_sign_ins())):  # a watch has its own step for it
                 how_often = "once" if times == 1 else f"{times} times"
                 attach_caveat(
                     f"Customers of {describe_website(self.system)} lost their session, so holdfast signed in again "

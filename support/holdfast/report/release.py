@@ -35,7 +35,10 @@ def decide_release(run: RunReport) -> ReleaseDecision | None:
     if not run.issues:
         return ReleaseDecision(answer, reason or f"{run.verdict.headline}.")
     issue = min(run.issues, key=_most_telling_first)
-    return ReleaseDecision(answer, f"{reason} {_as_sentence(issue.headline)}".lstrip(), _first_cause(issue))
+    sentences = [reason, _as_sentence(issue.headline)]
+    if sum(bool(check.requests and check.requests.failed) for check in run.checks) > 1:  # the headline counts only one
+        sentences.append(f"In all scenarios, {_count_failures(run)}")
+    return ReleaseDecision(answer, " ".join(filter(None, sentences)), _first_cause(issue))
 
 
 def _answer(run: RunReport) -> tuple[Answer, str]:

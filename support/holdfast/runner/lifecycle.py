@@ -23,7 +23,7 @@ from holdfast.base.waiting import excluded_from_timeouts
 from holdfast.checks.maintenance import require_drained_node_exists
 from holdfast.facts.attach import attach_all, attach_text
 from holdfast.facts.caveats import attach_caveat
-from holdfast.facts.folders import results_dir
+from holdfast.facts.folders import is_watch_run, results_dir
 from holdfast.faults.stop import StopMonitor
 from holdfast.findings.commands import holdfast_test
 from holdfast.kube import ApiError
@@ -382,7 +382,8 @@ def _diagnose_platform(world: World) -> None:
     except Exception as error:  # a diagnosis must never hide what went wrong before it
         attach_text("The platform could not be diagnosed", f"{type(error).__name__}: {error}")
         return
-    if ticks_at_start := world.things.find(CpuTicks):
+    # Running a watch again would repeat its change, which is also what keeps a local cluster busy.
+    if not is_watch_run() and (ticks_at_start := world.things.find(CpuTicks)):
         meanwhile = [*ticks_at_start.shortage_since(), *meanwhile]
     add_diagnosed_causes(causes, meanwhile)
     searched = "workloads, Services, autoscalers, failover or NetworkPolicies"

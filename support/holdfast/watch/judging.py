@@ -73,7 +73,7 @@ def _compare_writes(world: World) -> None:
 def _require_readable(world: World) -> None:
     """If the website was still failing at the end, try one read-back. The usual one would retry for minutes."""
     if any(outage.most is None for outage in unreported_outages(world.traffic)):
-        world.traffic.listed()
+        read_back.read(incident_of(world))
 
 
 def assert_downtime(world: World, limit: float | None) -> None:

@@ -146,6 +146,19 @@ def test_the_chat_has_the_verdict_also_without_a_report(test: Test, monkeypatch:
     assert message.endswith("There is no report. Node is missing. Get it.")
 
 
+@pytest.mark.parametrize(("is_watch", "code"), [(True, ExitCode.OK), (False, ExitCode.BUILD_FAILED)])
+def test_a_watch_keeps_its_answer_without_a_report(test: Test, monkeypatch, is_watch, code) -> None:
+    def mark() -> None:
+        if is_watch:
+            folders.watch_marker_file(folders.results_dir().parent).touch()
+
+    failing = MagicMock(side_effect=Refusal("Node is missing.", "Get it.", ExitCode.BUILD_FAILED))
+    monkeypatch.setattr(conclusion, "build_report", failing)
+    ended = test(0, result("passed"), meanwhile=mark)
+    assert (ended.code, "Promote" in ended.summary) == (code, is_watch)
+    assert ended.chat[0].endswith("There is no report. Node is missing. Get it.")
+
+
 def test_the_chat_is_notified_once_when_faults_begin(test: Test, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("holdfast.runner.kubernetes_platform.open_fault_session", MagicMock())
     cluster, profile = MagicMock(context="staging"), MagicMock()

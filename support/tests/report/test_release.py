@@ -17,7 +17,7 @@ from holdfast.facts import folders
 from holdfast.facts.caveats import CAVEAT_ATTACHMENT
 from holdfast.facts.commands import CommandRecord, Outcome, record_file
 from holdfast.facts.metrics import NORMAL, LatencyStats
-from holdfast.facts.outages import JUDGED_ATTACHMENT, PublishedOutage
+from holdfast.facts.outages import JUDGED_ATTACHMENT, PublishedOutage, describe_outage
 from holdfast.facts.requests import REQUESTS_ATTACHMENT, RequestFigures
 from holdfast.report import first_page
 from holdfast.report.changes import RunComparison
@@ -164,3 +164,17 @@ def test_a_slow_store_and_a_scenario_without_requests_have_their_rows(tmp_path: 
 
     assert shop["Downtime"] == "slow for 0.61 to 0.86 s"
     assert [figure for figure in without_requests.values() if figure] == ["failed"]
+
+
+@pytest.mark.parametrize(("sites", "total"), [(["shop"], ""), (["shop", "blog"], "58 of 956")])
+def test_the_answer_counts_the_failures_of_all_scenarios(tmp_path, sites, total):
+    for site in sites:
+        write_scenario(tmp_path, site, "failed", **{REQUESTS_ATTACHMENT: asdict(REQUESTS)})
+    reason = decide_release(read(tmp_path)).reason
+    assert reason.partition(" In all scenarios, ")[2].removesuffix(" requests failed.") == total
+
+
+@pytest.mark.parametrize(("successes", "state"), [(18, "down"), (200, "on and off")])
+def test_a_few_successes_do_not_make_an_outage_intermittent(successes, state):
+    outage = replace(OUTAGE, promised=None, failed=627, successes_between=successes)
+    assert describe_outage(outage).startswith(f"627 requests failed, {state} for")

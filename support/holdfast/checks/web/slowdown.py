@@ -89,7 +89,10 @@ def assert_others_stay_fast(world: World, extra_s: float) -> None:
     if any(slowed):
         attach_inference(f"The slow requests were those of {starved.name}", "their share of all requests")
     else:
-        attach_caveat(f"No request was slow: {starved.name} served the page with the little CPU that it had left.")
+        attach_caveat(
+            f"No request was slow: {starved.name} served the page with the little CPU that it had left. "
+            "To test a slow pod, name a heavier `page`."
+        )
 
 
 def _judge_probe(incident: Incident, starved: StarvedPod, probe: str, extra_s: float) -> bool:

@@ -114,15 +114,19 @@ def test(
         report_error = ""
         try:
             with HEARTBEAT.during("judging the results"):
-                return _conclude(record, run_dir, code, config, progress, render=render)
+                code, verdict = _conclude(record, run_dir, code, config, progress)
+                _build_report(run_dir, verdict, progress, render=render)
         except Refusal as refusal:
             report_error = f"\n\n{messages.escape_slack(f'There is no report. {refusal}')}"
-            raise
+            if refusal.exit_code != ExitCode.BUILD_FAILED or not folders.watch_marker_file(run_dir).exists():
+                raise
+            progress.say(f"There is no report. {refusal}")  # a watch's exit code is its answer, which is already known
         finally:
             if notify and record.has_ended:
                 _notify(notify, conclusion.chat_message_for_run(run_dir) + report_error, progress)
             elif notify:
                 announce_no_results(run_record.UNFINISHED)
+        return code
 
 
 test.__test__ = False  # type: ignore[attr-defined]  # pytest takes functions of this name for tests
@@ -286,9 +290,9 @@ def show_catalogue() -> int:
 
 
 def _conclude(
-    record: RunRecord, run_dir: Path, code: int, config: Any, progress: ProgressReporter, *, render: bool
-) -> int:
-    """Print a finished run's verdict, write its JUnit file and report, and return the final exit code.
+    record: RunRecord, run_dir: Path, code: int, config: Any, progress: ProgressReporter
+) -> tuple[int, RunVerdict]:
+    """Print a finished run's verdict, write its JUnit file, and return the final exit code with the verdict.
 
     These always agree on whether the run has passed.
     """
@@ -307,14 +311,17 @@ def _conclude(
     if workspace.has_console(config):
         already_printed.extend(verdict.stop_messages)
     _print_verdict(verdict, run_dir, progress, already_printed=already_printed)
+    return code, verdict
+
+
+def _build_report(run_dir: Path, verdict: RunVerdict, progress: ProgressReporter, *, render: bool) -> None:
     if not render:
-        progress.say(f"results: {results}")
+        progress.say(f"results: {run_dir / 'results'}")
         progress.say("To build the report, run `holdfast report`.")
-        return code
+        return
     with progress.step("building the report", usually_s=2):
         built = conclusion.build_report(run_dir, verdict)
     _print_report_paths(built, progress)
-    return code
 
 
 def _print_unreadable_features(progress: ProgressReporter) -> None:

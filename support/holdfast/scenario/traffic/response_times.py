@@ -42,7 +42,7 @@ def describe_lowered_rate(attempts: Sequence[Attempt], planned: float) -> str:
     rate = round(1 / interval, decimals)
     return (
         f"holdfast sent about {rate:g} requests per second instead of {planned:.3g}, "
-        "because the target was slow or rejected requests."
+        "because the target was slow or rejected requests. To keep up a certain load, set the website's `rate`."
     )
 
 

@@ -57,7 +57,8 @@ def describe_low_rate(journal: Journal, probe: str, target: str) -> str:
     if not rate or not (journal.concurrency_limit or rate < 1):
         return ""
     reason = ", because the target had no capacity for more" if journal.concurrency_limit else ""
+    remedy = "give it more capacity" if journal.concurrency_limit else "raise `most_per_second` or the website's `rate`"
     return (
         f"holdfast's steady traffic to {target} ran at a rate of {rate:.2g} a second{reason}. "
-        "An outage between two requests may have been missed."
+        f"An outage between two requests may have been missed. To measure more closely, {remedy}."
     )

@@ -198,7 +198,8 @@ class Kafka(
         unchecked = [name for name in view.topics if _is_application_topic(name) and name not in checked_topics]
         if unchecked:
             attach_caveat(
-                f"Faults hit whole brokers. The settings of {len(unchecked)} topics outside `topics` were not checked."
+                f"Faults hit whole brokers. To check the settings of {len(unchecked)} more topics, add them to "
+                "`topics`."
             )
         probe = self._probe_spec(DIRECT, _WRITES_PER_S, ledger, acks=self.entry.acks)
         run = self.system.observer.start(ProbePlan([probe], MAX_PROBE_RUN_S))

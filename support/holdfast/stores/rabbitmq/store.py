@@ -244,7 +244,7 @@ class RabbitMq(
                 if isinstance(node.get(high), int) and isinstance(node.get(low), int):
                     findings += rules.detect_near_alarm(node["name"], resource, node[high] - node[low], _HEADROOM_BYTES)
                 else:
-                    attach_caveat(f"{node['name']} does not report how close it is to its {resource} alarm.")
+                    attach_caveat(f"{node['name']} does not report how close its {resource} alarm is: check that.")
         if not findings:
             try:
                 self._servers.get(pod, "health/checks/alarms")  # needs no statistics

@@ -164,7 +164,7 @@ class ExternalRedis(OutsideStore, RespWorkload, ReportsConnectionLimits):
         info = self._read_info()
         if "maxmemory" not in info:
             attach_caveat(
-                f"{self.address} does not report `maxmemory`, so its free memory for test data was not checked."
+                f"{self.address} does not report `maxmemory`: check that it has memory to spare for test data."
             )
         return memory.check_maxmemory(memory.memory_from_info(str(self.address), info))
 
