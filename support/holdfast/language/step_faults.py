@@ -60,16 +60,19 @@ def faults_named_in(steps: Iterable[Any], world: World) -> Iterator[Hit]:
 
 
 def may_break_connection_pools(steps: Iterable[Any], world: World) -> bool:
-    """Return False if these steps only replace pods of the website's outermost workload, which no pool connects to."""
+    """Return whether the faults of these steps may leave a dead connection in a pool of the application.
+
+    Replacing pods of the website's front end, the workload that gets its requests first, cannot.
+    """
     try:
         hits_by_step = [resolve_step_faults(registry.find_match(step), world) for step in steps]
-        outermost = tuple(world.installation.website_workloads[:1])
+        front_end = tuple(world.installation.website_workloads[:1])
     except ExplainedError:  # a step will report it
         return True
     if None in hits_by_step:
         return True
     hits = list(chain.from_iterable(filter(None, hits_by_step)))
-    return not hits or any(hit.seconds or hit.entries != outermost or hit.whom in NODE_TARGETS for hit in hits)
+    return not hits or any(hit.seconds or hit.entries != front_end or hit.whom in NODE_TARGETS for hit in hits)
 
 
 def undeclared_fault_errors(step_registry: StepRegistry) -> list[str]:

@@ -36,7 +36,9 @@ def decide_release(run: RunReport) -> ReleaseDecision | None:
         return ReleaseDecision(answer, reason or f"{run.verdict.headline}.")
     issue = min(run.issues, key=_most_telling_first)
     sentences = [reason, _as_sentence(issue.headline)]
-    if sum(bool(check.requests and check.requests.failed) for check in run.checks) > 1:  # the headline counts only one
+    if (
+        sum(bool(check.requests and check.requests.failed) for check in run.checks) > 1
+    ):  # a headline covers one scenario
         sentences.append(f"In all scenarios, {_count_failures(run)}")
     return ReleaseDecision(answer, " ".join(filter(None, sentences)), _first_cause(issue))
 
@@ -64,9 +66,9 @@ def _count_failures(run: RunReport) -> str:
 
 
 def _most_telling_first(issue: Issue) -> tuple[bool, bool]:
+    """Sort failures first, and among them those with a cause. Scenarios that only gave up for another come last."""
     if issue.results[0].status == "failed":
         return False, not issue.likely_causes
-    # A scenario that has only given up because of another one has neither observations nor a fix.
     return True, not (issue.symptoms or issue.advice.changes)
 
 

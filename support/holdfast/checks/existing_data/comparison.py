@@ -23,7 +23,7 @@ from holdfast.scenario.world import World
 DISCARD_SNAPSHOT = "discard the hashes of the existing data"  # the name of the clean-up
 _UNAVAILABLE_S = 10.0  # how long to retry after the change, when a pooler or a proxy may still be reconnecting
 _RETRY_INTERVAL_S = 1.0
-_RESTORE = "Restore the data first. Another run would start from the rows that are left."
+_RESTORE = "Restore the data before you run it again, or the damaged data becomes the baseline."
 _IF_INTENDED = (
     "If customers, holdfast's journey or the change itself are meant to alter these rows, select only the rows and "
     "columns that must stay. `compare: nothing_missing` allows new rows."
@@ -54,7 +54,7 @@ def take_snapshot(world: World) -> None:
                 fingerprints[name] = read_fingerprint(world, entry)
             if entry.rows and not fingerprints[name].rows:  # unlike a query, a misspelt JSONPath gives no error
                 raise RowsUnreadable("`rows` selects nothing in the response", "Correct that JSONPath.")
-            if not fingerprints[name].rows:  # it would pass even if the table was emptied by mistake
+            if not fingerprints[name].rows:  # with an empty baseline, the check could not fail
                 raise RowsUnreadable("it has no rows to lose", "Restore the data, or correct or remove this entry.")
         except RowsUnreadable as error:
             headline = f'holdfast could not read the existing data "{name}", so nothing was changed.'

@@ -10,7 +10,7 @@ from holdfast.scenario.platform.row_queries import ENTRY_LENGTH, HASH_DIGITS
 
 
 class RowHashes:
-    """The pages of a `RowQuery`, one after the other."""
+    """Sorted pairs of a hash and a count, each of a fixed width."""
 
     def __init__(self) -> None:
         self._file = tempfile.TemporaryFile()  # noqa: SIM115 - see `close`

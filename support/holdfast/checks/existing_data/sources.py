@@ -57,7 +57,7 @@ def read_fingerprint(world: World, entry: ExistingData) -> Fingerprint:
 
 
 def _fresh_system(world: World, subject: str = "") -> GenericSystem:
-    """Return an installation that has cached nothing, because a change may have replaced a password or an address."""
+    """Return a new `GenericSystem` with empty caches, because a change may have replaced a password or an address."""
     return GenericSystem(World(world.suite, world.scenario, subject, clean_ups=world.clean_ups))
 
 

@@ -48,11 +48,11 @@ class RowsUnreadable(Exception):
 
 
 class RowsGone(RowsUnreadable):
-    """The database, table, column or page that holds the rows does not exist."""
+    """The database, table, column or URL that holds the rows does not exist."""
 
 
 class RowsUnavailable(RowsUnreadable):
-    """The server did not respond, which may pass."""
+    """The server is unavailable, perhaps only for a moment."""
 
 
 class RowsTimedOut(RowsUnreadable):
