@@ -9,6 +9,7 @@ from typing import Any, Literal
 
 from holdfast.facts.attach import attach_json, read_attached
 
+WATCH_FOLDER = "existing data"  # of the feature in which a watch compares it
 _ATTACHMENT_NAME = "Existing data"
 
 

@@ -9,7 +9,7 @@ from typing import Literal, Self
 from pydantic import Field, field_validator, model_validator
 
 from holdfast.profiles import sentences
-from holdfast.profiles.actions import Path
+from holdfast.profiles.actions import PLACEHOLDER, Path
 from holdfast.profiles.section import Section
 from holdfast.profiles.stores import StoreSection
 from holdfast.profiles.website import Web
@@ -50,6 +50,8 @@ class ExistingData(Section):
             raise ValueError("`rows` is only for an `action`: select the rows in the query")
         if self.action and (extra := self.model_fields_set & {"store", "database", "timeout_s"}):
             raise ValueError(f"`{min(extra)}` is only for a `query`")
+        if self.rows and PLACEHOLDER.search(self.rows):
+            raise ValueError("`rows` takes no placeholders: write the value itself")
         if self.compare == "checksum":
             return self
         if self.action and not self.rows:

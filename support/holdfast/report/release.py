@@ -6,6 +6,7 @@ from dataclasses import dataclass
 from enum import StrEnum
 
 from holdfast.base.explanation import CAUSE, MEANWHILE, Detail
+from holdfast.facts.existing_data import WATCH_FOLDER
 from holdfast.report.issues import Issue
 from holdfast.report.model import RunReport
 
@@ -34,7 +35,7 @@ def decide_release(run: RunReport) -> ReleaseDecision | None:
     answer, reason = _answer(run)
     if not run.issues:
         return ReleaseDecision(answer, reason or f"{run.verdict.headline}.")
-    issue = min(run.issues, key=_most_telling_first)
+    issue = min(run.issues, key=lambda issue: (not _has_lost_data(run, issue), _most_telling_first(issue)))
     sentences = [reason, _as_sentence(issue.headline)]
     if (
         sum(bool(check.requests and check.requests.failed) for check in run.checks) > 1
@@ -63,6 +64,13 @@ def _count_failures(run: RunReport) -> str:
     if not sent:
         return ""
     return f"{failed:,} of {sent:,} requests failed." if failed else f"None of {sent:,} requests failed."
+
+
+def _has_lost_data(run: RunReport, issue: Issue) -> bool:
+    """Return whether an issue is about lost data. It comes first, because a rollback does not bring the data back."""
+    result = issue.results[0]
+    lost_writes = any(check.writes and check.writes.lost for check in run.checks if check.result.uuid == result.uuid)
+    return result.status == "failed" and (lost_writes or result.folder == WATCH_FOLDER)
 
 
 def _most_telling_first(issue: Issue) -> tuple[bool, bool]:

@@ -23,6 +23,7 @@ PROFILE = {
         ({"query": "SELECT 1", "store": "sessions"}, "needs a SQL database"),
         ({"query": "SELECT 1", "store": "orders", "rows": "$[*]"}, "`rows` is only for an `action`"),
         ({"query": "select count(*) from orders", "store": "orders", "compare": "count"}, "always returns one row"),
+        ({"action": "lists the orders", "rows": "$[?@.id=={id}]"}, "takes no placeholders"),
         ({"action": "lists the users"}, "no website has"),
         ({"action": "lists the orders", "compare": "count"}, "needs `rows`"),
         ({"action": "lists the orders", "database": "shop"}, "`database` is only for a `query`"),

@@ -16,6 +16,7 @@ from holdfast.commands.watch.run import exit_code
 from holdfast.facts import folders
 from holdfast.facts.caveats import CAVEAT_ATTACHMENT
 from holdfast.facts.commands import CommandRecord, Outcome, record_file
+from holdfast.facts.existing_data import WATCH_FOLDER
 from holdfast.facts.metrics import NORMAL, LatencyStats
 from holdfast.facts.outages import JUDGED_ATTACHMENT, PublishedOutage, describe_outage
 from holdfast.facts.requests import REQUESTS_ATTACHMENT, RequestFigures
@@ -35,7 +36,9 @@ REQUESTS = RequestFigures(478, 29, 29, 0.1, 2.757, 3.0)
 DOWN = Explanation("The <shop> was down for 18 s.", causes=["no pod was ready"], meanwhile=["the disk was full"])
 
 
-def write_scenario(run_dir: Path, site: str, status: str, why: Explanation = DOWN, **attached: Any) -> None:
+def write_scenario(
+    run_dir: Path, site: str, status: str, why: Explanation = DOWN, folder: str = "web", **attached: Any
+) -> None:
     """Write the result of one scenario of a watch, whose step has these attachments."""
     results = run_dir / "results"
     results.mkdir(exist_ok=True)
@@ -44,7 +47,7 @@ def write_scenario(run_dir: Path, site: str, status: str, why: Explanation = DOW
     for number, (name, content) in enumerate(attached.items()):
         (results / f"{site}-{number}.json").write_text(json.dumps(content))
         attachments.append({"name": name, "source": f"{site}-{number}.json"})
-    labels = {"subject": f"{site} of staging", "epic": "web", "own": f"watch/{site}.feature:3", "feature": "A change"}
+    labels = {"subject": f"{site} of staging", "epic": folder, "own": f"watch/{site}.feature:3", "feature": "A change"}
     details = {} if status == "passed" else {"statusDetails": attr.asdict(status_details(why))}
     result = {
         "uuid": site,
@@ -178,3 +181,9 @@ def test_the_answer_counts_the_failures_of_all_scenarios(tmp_path, sites, total)
 def test_a_few_successes_do_not_make_an_outage_intermittent(successes, state):
     outage = replace(OUTAGE, promised=None, failed=627, successes_between=successes)
     assert describe_outage(outage).startswith(f"627 requests failed, {state} for")
+
+
+def test_lost_data_is_named_before_an_outage(tmp_path):
+    write_scenario(tmp_path, "shop", "failed")
+    write_scenario(tmp_path, "data", "failed", Explanation("The existing data has changed."), folder=WATCH_FOLDER)
+    assert decide_release(read(tmp_path)).reason == "The existing data has changed."

@@ -80,6 +80,18 @@ def test_a_table_that_is_already_empty_cannot_pass(snapshot, shop):
         snapshot()
 
 
+def test_the_count_of_an_aggregate_cannot_pass(snapshot):
+    with pytest.raises(Unknown, match="it has a single row"):
+        snapshot("SELECT sum(id) FROM orders", compare="count")
+
+
+def test_a_record_that_holdfast_has_left_does_not_make_up_for_a_lost_row(snapshot, shop):
+    assert_unchanged = snapshot(compare="count")
+    shop("DELETE FROM orders WHERE id = 1", "INSERT INTO orders VALUES (101)")
+    with pytest.raises(Unknown, match="may include test records"):
+        assert_unchanged(own_records_remain=True)
+
+
 def test_each_copy_of_a_repeated_row_counts(snapshot, shop):
     assert_unchanged = snapshot("SELECT email FROM orders WHERE email LIKE '%@%' -- all;", compare="nothing_missing")
     shop("DELETE FROM orders WHERE id = 1")

@@ -59,6 +59,17 @@ def test_each_comparison_fails_only_for_its_kind_of_difference(snapshot, lab, co
         assert_unchanged()
 
 
+def test_text_is_compared_whatever_its_character_set_and_bytes_as_they_are(snapshot, lab):
+    table = "CREATE OR REPLACE TABLE orders (name text CHARSET latin1, photo blob, total decimal(5, 2), gone int)"
+    lab.do("USE shop", table, "INSERT INTO orders VALUES (_latin1 x'e9', x'ff', 1.5, NULL)")
+    assert_unchanged = snapshot()
+    lab.do("ALTER TABLE shop.orders CONVERT TO CHARACTER SET utf8mb4")
+    assert_unchanged()
+    lab.do("UPDATE shop.orders SET photo = x'fe'")
+    with pytest.raises(Broken, match="with different content"):
+        assert_unchanged()
+
+
 def test_rows_on_several_pages_are_all_compared(snapshot, lab):
     lab.do("INSERT INTO shop.orders SELECT seq, '' FROM shop.seq_101_to_260000")
     assert_unchanged = snapshot("SELECT id FROM orders", compare="nothing_missing", timeout_s=600)

@@ -56,6 +56,9 @@ def take_snapshot(world: World) -> None:
                 raise RowsUnreadable("`rows` selects nothing in the response", "Correct that JSONPath.")
             if not fingerprints[name].rows:  # with an empty baseline, the check could not fail
                 raise RowsUnreadable("it has no rows to lose", "Restore the data, or correct or remove this entry.")
+            if entry.compare == "count" and fingerprints[name].rows == 1:  # as of a sum, even over an empty table
+                remedy = "Select the rows themselves, or leave out `compare`."
+                raise RowsUnreadable("it has a single row, so its count would hardly ever change", remedy)
         except RowsUnreadable as error:
             headline = f'holdfast could not read the existing data "{name}", so nothing was changed.'
             raise Unknown(Explanation(headline, observations=[error.reason], remedies=error.remedy)) from None
@@ -117,12 +120,13 @@ def _judge(name: str, before: Fingerprint, after: Fingerprint, *, own_records_re
             outcome = f"{missing:,} of {rows} {'is' if missing == 1 else 'are'} missing or altered"
             return ComparedData(name, "broken", outcome, "If they may change, select only those that must stay.")
         return ComparedData(name, "kept", f"none of {rows} is missing")
-    if (before.rows, before.checksum) == (after.rows, after.checksum):
-        return ComparedData(name, "kept", f"still {rows}")
-    if before.rows == after.rows:
-        return ComparedData(name, "broken", f"still {rows}, but with different content", _IF_INTENDED)
     outcome = f"{rows} before, {after.rows:,} after"
-    if own_records_remain and after.rows > before.rows:
+    is_count = not before.checksum
+    if own_records_remain and (after.rows > before.rows or (is_count and after.rows == before.rows)):
         outcome += ", which may include test records that holdfast has left"
         return ComparedData(name, "inconclusive", outcome, "Use `compare: nothing_missing`, which allows new rows.")
-    return ComparedData(name, "broken", outcome, _IF_INTENDED)
+    if after.rows != before.rows:
+        return ComparedData(name, "broken", outcome, _IF_INTENDED)
+    if after.checksum != before.checksum:
+        return ComparedData(name, "broken", f"still {rows}, but with different content", _IF_INTENDED)
+    return ComparedData(name, "kept", f"still {rows}")

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import hashlib
 import json
-import re
 from collections import Counter
 from dataclasses import dataclass
 from http import HTTPStatus
@@ -33,7 +32,6 @@ lazy from holdfast.journeys.customer import Customer, describe_request
 lazy from holdfast.observer.agent.journeys import exact, json_paths
 lazy from holdfast.observer.agent.journeys.performer import PageSnapshot
 
-_SELECTS_SEVERAL = re.compile(r"[*?:,]|\.\.")  # in a JSONPath
 _TRY_THE_ACTION = "To see the response, perform the action in a scenario."
 
 
@@ -107,8 +105,10 @@ def _read_action(world: World, entry: ExistingData) -> Fingerprint:
         rows = None
     if rows is None:
         raise RowsUnreadable("the response is no JSON object or list, so `rows` selects nothing", _TRY_THE_ACTION)
-    if rows and isinstance(rows[0], list) and not _SELECTS_SEVERAL.search(entry.rows):  # $.orders means $.orders[*]
+    if rows and isinstance(rows[0], list) and json_paths.is_singular(entry.rows):  # $.orders means $.orders[*]
         rows = rows[0]
+    elif entry.compare == "count" and any(isinstance(row, list) for row in rows):
+        raise RowsUnreadable("`rows` selects lists, which would still count if they were emptied", "Append [*] to it.")
     copies_by_hash = Counter(_hash_of(_canonical_json(row)) for row in rows)
     page = "".join(f"{row_hash}{copies:0{COUNT_DIGITS}x}" for row_hash, copies in sorted(copies_by_hash.items()))
     if entry.compare != "nothing_missing":

@@ -112,15 +112,17 @@ def test(
             behave_record.end(record, config, code)
             return code
         report_error = ""
+        is_answered = False  # whether a watch has its answer, which its exit code reports even without the HTML
         try:
             with HEARTBEAT.during("judging the results"):
                 code, verdict = _conclude(record, run_dir, code, config, progress)
+                is_answered = folders.watch_marker_file(run_dir).exists()
                 _build_report(run_dir, verdict, progress, render=render)
         except Refusal as refusal:
             report_error = f"\n\n{messages.escape_slack(f'There is no report. {refusal}')}"
-            if refusal.exit_code != ExitCode.BUILD_FAILED or not folders.watch_marker_file(run_dir).exists():
+            if not is_answered:
                 raise
-            progress.say(f"There is no report. {refusal}")  # a watch's exit code is its answer, which is already known
+            progress.say(f"There is no report. {refusal}")
         finally:
             if notify and record.has_ended:
                 _notify(notify, conclusion.chat_message_for_run(run_dir) + report_error, progress)

@@ -13,6 +13,7 @@ from pathlib import Path
 
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.files import write_atomically
+from holdfast.facts.existing_data import WATCH_FOLDER
 from holdfast.profiles import Profile
 from holdfast.profiles.watch import NO_SERVICE_REASON, WatchLimits
 from holdfast.runner.feature_targets import FeatureTarget, target_of_entry
@@ -52,7 +53,7 @@ class WatchedData:
     """The scenario that compares the `existing_data` of one profile. It sends no traffic."""
 
     target: FeatureTarget
-    section: str = "existing data"
+    section: str = WATCH_FOLDER
 
     def __str__(self) -> str:
         return str(self.target)

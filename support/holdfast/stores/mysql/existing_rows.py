@@ -44,7 +44,7 @@ def summarize_rows(client: MysqlClient, host: str, query: RowQuery, within: floa
 
 def _build_statement(query: RowQuery, source: str, columns: list[str]) -> str:
     names = [f"team.`{name.replace('`', '``')}`" for name in columns]
-    values = ", ".join(f"IFNULL(SHA2({name}, 256), '-')" for name in names)  # so that no length limit cuts a value
+    values = ", ".join(map(_value_hash, names))
     row_hash = f"CAST(CONV(LEFT(SHA2(CONCAT({values}), 256), {HASH_DIGITS}), 16, 10) AS SIGNED)"
     # LIMIT makes the server hash each row once.
     hashes = f"(SELECT {row_hash} AS hash FROM {source} LIMIT 18446744073709551615) AS hashes"
@@ -57,6 +57,12 @@ def _build_statement(query: RowQuery, source: str, columns: list[str]) -> str:
         "page": f"SUM(copies) AS total, {entries} AS digest FROM ({page}) AS page",
     }
     return f"SELECT {summaries[query.summary]}"
+
+
+def _value_hash(column: str) -> str:
+    """Return SQL that hashes one value, so that no length limit cuts it. Text is hashed as UTF-8."""
+    as_utf8 = f"CAST(CONVERT({column} USING utf8mb4) AS BINARY)"
+    return f"IFNULL(IF(CHARSET({column}) = 'binary', SHA2({column}, 256), SHA2({as_utf8}, 256)), '-')"
 
 
 def _explain(failed: MysqlQueryFailed, user: str) -> RowsUnreadable:

@@ -121,6 +121,12 @@ def find(path: str, document: Any, values: Mapping[str, Any], cache: JsonPathCac
         return None
 
 
+def is_singular(path: str) -> bool:
+    """Return whether a valid JSONPath without placeholders can match at most one value."""
+    compiled = _ENVIRONMENT.compile(path)
+    return isinstance(compiled, jsonpath.JSONPath) and compiled.singular_query()
+
+
 def _to_operand(text: str) -> object:
     """Prepare a placeholder's value for comparison in a JSONPath filter.
 
