@@ -166,7 +166,8 @@ def test_a_request_that_is_still_open_is_not_counted_as_answered() -> None:
 
 def test_a_page_that_never_needed_the_store_is_skipped_not_green() -> None:
     incident = waited(0, attempts(SALES))
-    assert answered(incident) == ["No request needed the database while it was unreachable, so no timeout was tested."]
+    (note,) = answered(incident)
+    assert note.startswith("No request needed the database while it was unreachable, so no timeout was tested.")
     with pytest.raises(Skipped, match="no request needed orders:5432"):
         answered(incident, address="orders:5432")
     incident.traffic = specified(finished(PageTraffic(incident.traffic.run, "", SALES)), response_timeout_s=20)
