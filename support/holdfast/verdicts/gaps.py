@@ -50,6 +50,8 @@ def find_success_gaps(
     finished = sorted((attempt for attempt in attempts if attempt.finished), key=start_time)
     starts = [attempt.start for attempt in finished]
     successes = sorted((attempt for attempt in finished if attempt.ok), key=end_time)
+    # An earlier stall must not pass for the usual latency, or it would hide most of the next one.
+    latency_at_first = max((success.seconds for success in successes if success.end < since), default=inf)
 
     def bound(upper: float, start: float, end: float, next_success: int) -> SuccessGap:
         first, last = bisect_left(starts, start), bisect_left(starts, end)
@@ -57,7 +59,7 @@ def find_success_gaps(
         if end - start < MIN_NOTICEABLE_S and all(attempt.ok for attempt in attempts):
             return SuccessGap(0.0, upper, start, end)
         recent = successes[max(0, next_success - _LATENCY_SAMPLES) : next_success] or successes[-_LATENCY_SAMPLES:]
-        usual_latency = max((success.seconds for success in recent), default=inf)
+        usual_latency = min(latency_at_first, max((success.seconds for success in recent), default=inf))
         # An observer that was held up records responses late, and then sends the requests that were due meanwhile.
         delays = [min(attempt.start, end) - attempt.planned for attempt in finished[first : last + 1]]
         return _bound_gap(attempts, usual_latency, max([0.0, *delays]), SuccessGap(0.0, upper, start, end))

@@ -6,6 +6,7 @@ from unittest.mock import MagicMock
 import pytest
 
 from holdfast.base.waiting import SYSTEM_CLOCK
+from holdfast.checks import outage_causes
 from holdfast.checks.outage_causes import history as pod_history
 from holdfast.checks.outage_causes import quote_logs
 from holdfast.checks.outage_causes.coincidences import explain_lost_writes, explain_outage, explain_sign_outs
@@ -78,6 +79,16 @@ def test_requests_that_hang_during_a_job_suggest_a_lock():
     assert said(job, 3, 8) == [f"{running}; requests hung, so a migration may have locked a table"]
     assert said(job, 3, 8, 500) == [running]
     assert said(job, 20, 25) == []
+
+
+def test_a_full_pooler_is_named_first_and_rules_out_a_lock(monkeypatch):
+    quotes = ["the server logged once: timeout", "pooler logged once: no more connections allowed (max_client_conn)"]
+    job = history([(2, MIGRATE, ChangeKind.JOB_STARTED, MIGRATE)])
+    monkeypatch.setattr(outage_causes, "history_of", lambda _: job)
+    monkeypatch.setattr(outage_causes, "find_outages", lambda *_: [OutagePeriod(3, 8, [])])
+    monkeypatch.setattr(outage_causes, "quote_logs", lambda *_: quotes)
+    causes = outage_causes.diagnose_outages(MagicMock(), MagicMock())
+    assert causes == [quotes[1], "at the same time, the Job migrate was running", quotes[0]]
 
 
 def test_a_restart_of_a_store_is_named_only_if_it_coincides():

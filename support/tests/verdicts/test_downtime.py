@@ -255,6 +255,12 @@ def test_a_hang_after_which_every_request_succeeds_has_two_close_bounds():
     assert (bounds.lower, bounds.upper) == pytest.approx((7.96, 8.1))
 
 
+def test_a_short_hang_does_not_hide_a_long_one_that_follows():
+    first, second = hanging_between(7, 9.7), hanging_between(10, 18)
+    attempts = [max(pair, key=lambda each: each.end) for pair in zip(first, second, strict=True)]
+    assert downtime(attempts, 5).lower == pytest.approx(8, abs=0.2)
+
+
 def test_a_hang_still_counts_if_nothing_was_measured_at_another_time():
     attempts, unobserved = hanging_between(10, 18), [UnobservedPeriod(25, 26, "lost")]
     bounds = allow_for_gaps(downtime(attempts, 10), unobserved, longest_hang(attempts, 10, unobserved))

@@ -27,6 +27,7 @@ from holdfast.checks.outage_causes.outages import find_outages
 from holdfast.checks.web import causes as web_causes
 from holdfast.facts.stored_secrets import COLOUR_CODE
 from holdfast.kube import ApiError
+from holdfast.observer.agent.connection_errors import exhausted_setting
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.traffic import Traffic
 from holdfast.scenario.world import World
@@ -47,16 +48,19 @@ def diagnose_outages(world: World, traffic: Traffic) -> list[Complaint]:
     with suppress(*_UNREADABLE):
         history = history_of(world)
         outages = find_outages(traffic, history.began_at)
+        periods = [(each.start, each.end) for each in outages]
+        quotes = list(quote_logs(world.installation, periods, history.began_at)) if outages else []
+        full_pools = [quote for quote in quotes if exhausted_setting(quote)]  # such a line says more than any timing
+        causes.extend(full_pools)
         explained = set()
         for outage in outages[:_MAX_OUTAGES]:
-            for found in coincidences.explain_outage(outage, history):
+            for found in coincidences.explain_outage(outage, history, may_be_lock=not full_pools):
                 kind = (found.pattern, found.workload) if found.workload else found.text
                 if kind not in explained:
                     explained.add(kind)
                     causes.extend([found.text, *_settings_behind(world.installation, found)])
             if outage is outages[0]:
-                periods = [(each.start, each.end) for each in outages]
-                causes.extend(quote_logs(world.installation, periods, history.began_at))
+                causes.extend(quote for quote in quotes if quote not in full_pools)
     return causes
 
 
@@ -87,7 +91,7 @@ def quote_logs(system: Installation, periods: Sequence[Period], began_at: float)
     usual_until = min(outage[0], max(began_at + offset, outage[0] - _MAX_LEAD_S))
     read = usual_until - _LOG_BASELINE_S, min(now + _LOG_MARGIN_S, outage[1] + _LOG_BASELINE_S)
     masker_for = functools.cache(functools.partial(system.platform.log_masker, system.profile))
-    with suppress(ApiError):
+    with suppress(*_UNREADABLE):
         since, until = (datetime.fromtimestamp(moment, UTC) for moment in read)
         logs = system.platform.logs_between(system.profile, since, until)
         for line in find_notable_lines(logs, read, outage, others, usual_until)[:_MAX_LOG_LINES]:

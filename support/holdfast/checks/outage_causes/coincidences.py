@@ -44,9 +44,9 @@ class Coincidence:
     workload: str = ""
 
 
-def explain_outage(outage: OutagePeriod, history: PlatformHistory) -> list[Coincidence]:
+def explain_outage(outage: OutagePeriod, history: PlatformHistory, *, may_be_lock: bool = True) -> list[Coincidence]:
     """Return what coincides with an outage, the most telling first."""
-    found = list(_jobs_during(outage, history))
+    found = list(_jobs_during(outage, history, may_be_lock=may_be_lock))
     unexplained = list(outage.failures)
     for workload in history.workloads:
         if unready_s := _seconds_without_ready_pod(outage, history, workload):
@@ -84,12 +84,13 @@ def _explain_by_rollout(
         yield _describe_new_pods(workload, of_new_pods, outage, periods)
 
 
-def _jobs_during(outage: OutagePeriod, history: PlatformHistory) -> Iterator[Coincidence]:
+def _jobs_during(outage: OutagePeriod, history: PlatformHistory, *, may_be_lock: bool) -> Iterator[Coincidence]:
     for job in history.jobs:
         if not outage.overlaps(job.start - _POLL_S, job.end):
             continue
         text = f"at the same time, the {job.name} was running" + (", and failed" if job.has_failed else "")
-        if outage.seconds >= _MIN_LOCK_S and all(failure.seconds >= _POLL_S for failure in outage.failures):
+        has_hung = outage.seconds >= _MIN_LOCK_S and all(failure.seconds >= _POLL_S for failure in outage.failures)
+        if has_hung and may_be_lock:
             text += "; requests hung, so a migration may have locked a table"
         yield Coincidence(text)
 
