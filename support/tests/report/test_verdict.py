@@ -221,6 +221,7 @@ def test_the_catalogue_of_a_teams_run_has_its_own_scenarios_and_no_example() -> 
 
 def test_a_teams_workspace_lists_the_general_promises_and_no_example(tmp_path, monkeypatch) -> None:
     monkeypatch.setattr(conclusion, "workspace_dir", lambda: tmp_path)
+    monkeypatch.setattr(conclusion.folders, "reports_dir", lambda: tmp_path)  # the checkout may have tested an example
     for catalogue in (conclusion.catalogue_page(None, "none"), conclusion.render_catalogue_text()):
         assert ("PG-101" in catalogue, "JS-505" in catalogue) == (True, False)
 
