@@ -7,7 +7,16 @@ from decimal import Decimal
 from holdfast import Context, Duration, ScenarioFaults, expect, given, then, when
 from holdfast_examples.common.binding import sales
 from holdfast_examples.common.binding.rejections import is_rejected_because
-from holdfast_examples.hello_dd.binding import health, mixed_traffic, orders, pages, reasons, reports, request_numbers
+from holdfast_examples.hello_dd.binding import (
+    health,
+    metrics,
+    mixed_traffic,
+    orders,
+    pages,
+    reasons,
+    reports,
+    request_numbers,
+)
 from holdfast_examples.hello_dd.binding.store import Product, store_of
 
 
@@ -86,6 +95,12 @@ def only_one_part_is_shown(context: Context, part: str) -> None:
     )
 
 
+@then("every pod of the gateway shows the right stock and price again within {limit:Duration}")
+def pages_are_complete_again(context: Context, limit: Duration) -> None:
+    """Each pod of the gateway uses both services again in time, without a restart."""
+    pages.require_complete_on_every_pod(context.world, limit)
+
+
 @when("a customer buys {pieces:Pieces}")
 def customer_buys(context: Context, pieces: int) -> None:
     """Place one order for the scenario's product."""
@@ -147,6 +162,18 @@ def it_is_refused_with_what_is_left(context: Context) -> None:
 def number_is_in_the_logs(context: Context) -> None:
     """The request ID appears in the logs of all three services, whatever their log format."""
     request_numbers.require_ids_logged(context.world)
+
+
+@then("the gateway has logged the request as a warning or an error")
+def request_is_logged_as_problem(context: Context) -> None:
+    """A line of the gateway's log has the request ID and the word "warn" or "error", whatever the log's format."""
+    request_numbers.require_logged_as_problem(context.world)
+
+
+@then("the gateway and both services have metrics about their requests")
+def services_have_metrics(context: Context) -> None:
+    """Every pod serves /metrics, and each service has a metric whose name contains "request"."""
+    metrics.require_request_metrics(context.world)
 
 
 @when("a customer sends one order for {pieces:Pieces} twice, {at_once:Timing}")
@@ -211,6 +238,18 @@ def report_is_finished(context: Context, limit: Duration) -> None:
 def report_has_failed(context: Context, limit: Duration, service: str) -> None:
     """The report gets the status "failed" in time, with a reason that names this service."""
     reports.require_failed(context.world, limit, service)
+
+
+@then("the report is marked as failed within {limit:Duration}, with an error")
+def report_has_failed_with_error(context: Context, limit: Duration) -> None:
+    """The report gets the status "failed" in time, with an error in any format."""
+    reports.require_failed(context.world, limit)
+
+
+@when("{number:Count} health checks at each pod of the gateway simulate a failure of the stock service")
+def health_checks_simulate_failures(context: Context, number: int) -> None:
+    """Send this many health checks with a simulated failure to each pod at once, with the profile's token if any."""
+    health.simulate_at_every_pod(context.world, number)
 
 
 @when("a caller {staff:Staff} the right token simulates a failure of the stock service")

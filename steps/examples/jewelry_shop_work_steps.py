@@ -35,6 +35,12 @@ def owner_keeps_ordering(context: Context, company: str) -> None:
     queued_work.start_valuation_traffic(context.world, company)
 
 
+@then("every background worker is connected to its queue in the cache")
+def workers_are_connected(context: Context) -> None:
+    """The cache's primary lists a connection from each pod of the background worker."""
+    queued_work.require_workers_connected(context.world)
+
+
 @when("the owner orders a valuation of the stock")
 def owner_orders_valuation(context: Context) -> None:
     """Request one stock valuation, which a worker computes in the background."""

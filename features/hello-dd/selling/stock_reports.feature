@@ -41,3 +41,9 @@ Feature: Stock reports
       Then the report is marked as failed within 60 seconds because of the stock service
       When the manager orders a stock report after the failure has ended
       Then the report is finished with the right numbers within 60 seconds
+
+    @HD-182 @disruptive @needs.destructive @id.474
+    Scenario: A report fails while the stock service is stopped
+      When every pod of the stock service is stopped for up to 60 seconds
+      And the manager orders a stock report
+      Then the report is marked as failed within 60 seconds, with an error

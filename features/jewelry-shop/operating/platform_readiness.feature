@@ -36,3 +36,8 @@ Feature: Platform readiness
       Then every answer comes within 2 seconds
       And the answers come from the installed version
       And every request reaches the application
+
+    @JS-104 @id.477
+    Scenario: The application answers the proxy
+      When the proxy calls the application at its internal address
+      Then every answer comes within 2 seconds

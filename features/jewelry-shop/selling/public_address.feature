@@ -13,6 +13,11 @@ Feature: Public address
       Then every answer comes within 2 seconds
       And every request reaches the application
 
+    @JS-951 @needs.ingress @id.479
+    Scenario: The shop answers under its public name
+      When 5 customers visit the shop under its public name
+      Then every answer comes within 2 seconds
+
     @JS-951 @needs.ingress @id.136
     Scenario: A hundred customers are shared among all running pods
       When 100 customers visit the shop under its public name

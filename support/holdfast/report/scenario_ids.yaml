@@ -2798,3 +2798,65 @@
     id.448:
       name: Unreadable messages hold up no others
       when: [the application gets two unreadable messages, the operator adds a cluster]
+
+- feature: Monitoring
+  rule: Metrics count everything exactly once
+  scenarios:
+    id.471:
+      name: The gateway and both services publish metrics about their requests
+      when: [a customer opens the page of the product]
+
+- feature: Monitoring
+  rule: Logs are easy to search and contain no secrets
+  scenarios:
+    id.472:
+      name: A refused request is logged as a problem, under its request ID
+      when: [a customer opens the page of an unknown product]
+
+- feature: Orders
+  rule: An order that fails gives all its pieces back
+  scenarios:
+    id.473:
+      name: An order reserves nothing while the price service is stopped
+      when: [every pod of the price service is stopped for up to 20 seconds, a customer buys 2 pieces]
+
+- feature: Stock reports
+  rule: A report that cannot be made is marked as failed, with the reason
+  scenarios:
+    id.474:
+      name: A report fails while the stock service is stopped
+      when: [every pod of the stock service is stopped for up to 60 seconds, the manager orders a stock report]
+
+- feature: The store stops calling a broken service
+  rule: After five failures a service gets no more calls, and pages are fast without it
+  scenarios:
+    id.475:
+      name: After ten simulated failures the stock service gets a pause, and is then used again
+      when: [10 health checks at each pod of the gateway simulate a failure of the stock service, a customer opens the page of the product]
+
+- feature: Failing and slow services
+  rule: No customer waits long for a service that hangs
+  scenarios:
+    id.476:
+      name: A page takes at most 2 seconds while every pod of the price service hangs
+      when: [every pod of the price service hangs for up to 10 seconds, a customer opens the page of the product]
+
+- feature: Platform readiness
+  rule: Every internal address leads to a part that works
+  scenarios:
+    id.477:
+      name: The application answers the proxy
+      when: [the proxy calls the application at its internal address]
+
+- feature: Background work
+  rule: Background work is finished in time and exactly once, whatever happens to a worker
+  scenarios:
+    id.478:
+      name: Every background worker is waiting for jobs
+
+- feature: Public address
+  rule: Customers reach the shop under its public name, and under no other
+  scenarios:
+    id.479:
+      name: The shop answers under its public name
+      when: [5 customers visit the shop under its public name]

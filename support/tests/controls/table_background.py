@@ -24,7 +24,7 @@ from holdfast_examples.jewelry_shop.binding.store import StockItem, TenantShop
 from holdfast_examples.jewelry_shop.tests.test_shop_background import LOST, RUNNING, SLIPS, START, slips
 from holdfast_examples.jewelry_shop.tests.test_shop_matchers import SHOP, STORE
 from support.tests.checks.test_views import CACHE, POD
-from support.tests.controls.control import THING, Control, Later, fake, thing
+from support.tests.controls.control import THING, Control, Later, fake, looked_at, thing
 from support.tests.controls.customers import FAULT, NO_WORLD, attempts, customers, happened
 
 # ---------------------------------------------------------------- valuations
@@ -177,6 +177,7 @@ def accepted(broken: list[dict[str, Any]]) -> Control:
 
 
 CONTROLS: dict[str, Control] = {
+    "connection of the workers": looked_at("queued_work.cache_connection_problems", [], ["worker-a is not connected"]),
     "sum of a valuation": finished(valued(), valued(total="29.99")),
     "journal of a valuation": Control(
         "installation.cluster.logs",

@@ -9,7 +9,13 @@ import yaml
 from holdfast.base.catalogue import document_items
 from holdfast.base.paths import examples_dir
 from holdfast.runner.reading.selection import parse_behave_config
-from holdfast_examples.common.tests.scenario_coverage import published, scenarios, unmet_needs
+from holdfast_examples.common.tests.scenario_coverage import (
+    document_checks,
+    promises_by_coverage,
+    published,
+    scenarios,
+    unmet_needs,
+)
 from support.tests.reference.profile_keys import readme_of
 
 SYSTEMS = ["bud-stack", "hello-dd", "jewelry-shop", "persys-cloud", "svetu"]
@@ -45,6 +51,14 @@ def test_each_command_selects_as_many_scenarios_and_faults_as_the_readme_says(sy
         found = selected(system, *shlex.split(command.strip("`"))[2:])
         assert len(found) == int(count) > 0, command
         assert sum(bool(tags & FAULT_TAGS) for tags in found) == int(faults), command
+
+
+@pytest.mark.parametrize("system", SYSTEMS)
+def test_the_readme_counts_the_checks_that_can_run_on_the_real_system(system):
+    running, blocked = map(len, document_checks(published(system)))
+    promises = [len(ids) for ids in promises_by_coverage(published(system))]
+    cells = [system, running + blocked, running, sum(promises), *promises]
+    assert f"| {' | '.join(map(str, cells))} |" in (examples_dir() / "README.md").read_text()
 
 
 @pytest.mark.parametrize("system", SYSTEMS)

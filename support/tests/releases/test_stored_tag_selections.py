@@ -10,6 +10,13 @@ from support.tests.releases.selections import Selector
 
 SPLIT = "and later all databases restart"  # the part before the restart has become a scenario of its own
 WIDENED = "@needs.destructive"  # every total outage has it now; the changelog says so
+# These scenarios check a real store with holdfast's own faults, in place of the example's proxy. The changelog says so.
+WITHOUT_PROXY = (
+    "An order reserves nothing while the price service is stopped",
+    "A report fails while the stock service is stopped",
+    "A page takes at most 2 seconds while every pod of the price service hangs",
+    "After ten simulated failures the stock service gets a pause, and is then used again",
+)
 
 
 @pytest.fixture(scope="module")
@@ -26,7 +33,7 @@ def test_a_selection_keeps_its_faults_and_checks(recorded):
     selector = Selector(CHECKOUT)
     assert len(recorded["--tags"]) > 300
     for value, released in recorded["--tags"].items():
-        today = selector.select(value)
+        today = {key: each for key, each in selector.select(value).items() if each["name"] not in WITHOUT_PROXY}
         if value == WIDENED:
             assert faults_of(today) > faults_of(released)
         else:

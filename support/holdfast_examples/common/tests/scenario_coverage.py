@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator
 from typing import Any
 
+from holdfast.base.catalogue import document_items
 from holdfast.base.feature_files import features_of
 from holdfast.base.paths import examples_dir, shipped_dir
 from holdfast.profiles import Profile, load_profile
@@ -40,3 +41,18 @@ def promises_by_coverage(profile: Profile) -> tuple[set[str], set[str], set[str]
         else:
             running.update(promise_ids(tags))
     return running - skipped, running & skipped, skipped - running
+
+
+def document_checks(profile: Profile) -> tuple[list[str], list[str]]:
+    """Return the checks of the team's document that can run with this profile, and those that cannot.
+
+    A check cannot run if every scenario of its promises is skipped.
+    """
+    (system,) = profile.promises
+    *_, skipped = promises_by_coverage(profile)
+    running: list[str] = []
+    blocked: list[str] = []
+    for item in document_items():
+        if item.system == system and item.group != "scripts" and not item.includes:  # those only group checks
+            (blocked if item.promises and skipped.issuperset(item.promises) else running).append(item.name)
+    return running, blocked

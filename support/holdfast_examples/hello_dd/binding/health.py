@@ -5,15 +5,16 @@ from __future__ import annotations
 from collections.abc import Collection
 from dataclasses import dataclass
 
-from holdfast import ComplaintMatcher, HttpResponse, World, without_complaints
+from holdfast import ComplaintMatcher, HttpResponse, Unknown, World, without_complaints
 from holdfast_examples.common.binding.capabilities import require_capabilities
 from holdfast_examples.common.binding.rejections import RequestBatch
 from holdfast_examples.common.binding.responses import describe_status
 from holdfast_examples.hello_dd.binding import api
-from holdfast_examples.hello_dd.binding.store import STOCK, store_of
+from holdfast_examples.hello_dd.binding.store import GATEWAY, STOCK, store_of
 
 # The word in a step -> whether the caller has the staff token.
 STAFF = {"with": True, "without": False}
+_NEEDS_TOKEN = (401, 403)
 
 
 @dataclass(frozen=True, slots=True)
@@ -38,6 +39,20 @@ def simulate(world: World, *, staff: bool) -> HealthCheck:
     if not staff:
         responses.append(system.service(STOCK).ask(api.simulate_failure(token)))
     return HealthCheck("A request to simulate a failure", responses)
+
+
+def simulate_at_every_pod(world: World, count: int) -> None:
+    """Have each gateway pod simulate `count` failures of the stock service at once.
+
+    Raises Skipped if the store asks for a token, and the profile has none.
+    """
+    system = store_of(world)
+    request = api.health("inventory", system.secret(system.own.failure_token) if system.own.failure_token else "")
+    for pod in system.parts.ready_pods(GATEWAY):
+        responses = system.pod_client(pod, GATEWAY).send_all([request] * count, count)
+        if any(response.status in _NEEDS_TOKEN for response in responses):
+            require_capabilities(system.profile, "failure_token")
+            raise Unknown("the store rejects the token for simulated failures: correct own.failure_token")
 
 
 def reports_unhealthy(services: Collection[str]) -> ComplaintMatcher[HealthCheck]:

@@ -13,13 +13,14 @@ from holdfast_examples.common.binding.rejections import RequestBatch
 from holdfast_examples.common.binding.responses import describe_status
 from holdfast_examples.common.binding.rows import differences
 from holdfast_examples.hello_dd.binding import api
-from holdfast_examples.hello_dd.binding.store import STOCK, OnlineStore, Product, store_of
+from holdfast_examples.hello_dd.binding.store import GATEWAY, STOCK, OnlineStore, Product, store_of
 
 # A section of the page, as the features name it -> its key in the response.
 SECTIONS = {"stock": "inventory", "price": "pricing"}
 _VALUE_FIELDS = {"stockLevel", "reservedStock", "availableStock", "inStock", "basePrice"}
 _MAX_BULK_SIZE = 100
 _CONCURRENCY = 4
+_TRIAL_PAGES = 5  # more than the trial calls that a circuit breaker makes before it closes
 _PRODUCTS_QUERY = """
 SELECT product_id, stock_level, reserved_stock, base_price
 FROM inventory.products JOIN pricing.prices USING (product_id) WHERE product_id = ANY(%s)
@@ -61,6 +62,17 @@ def open_on_every_pod(world: World, workload: str, count: int) -> Pages:
     for client in clients:
         responses.extend(client.send_all(requests, 1))
     return Pages("The page of a product", responses, [product])
+
+
+def require_complete_on_every_pod(world: World, limit: float) -> None:
+    """Raise Broken unless every gateway pod shows the right stock and price within `limit` seconds."""
+    reason = f"The gateway did not use both services again within {limit:g} s"
+    world.eventually(lambda _: _poll_every_pod(world), show_correct_values(SECTIONS), limit, reason)
+
+
+def _poll_every_pod(world: World) -> PagesWithRows:
+    world.things.put(open_on_every_pod(world, GATEWAY, _TRIAL_PAGES))
+    return pages_with_stored_rows(world)
 
 
 def open_with_request_id(world: World, request_id: str) -> Pages:

@@ -29,6 +29,7 @@ def _all_reasons() -> list[RejectionReason]:
         _reason("it contains a mistake", 422, "invalid_request", _reason("", 400, "unknown_product")),
         _reason("there is no such product", 404, "product_not_found"),
         _reason("stock and price are missing", 503, "dependencies_unavailable"),
+        RejectionReason("a service is down", 503, alternatives=[RejectionReason("", 502), RejectionReason("", 504)]),
         _reason("only staff may do this", 403, "failure_mode_forbidden"),
     ]
     for service, api_name in api.BACKEND_SERVICES.items():

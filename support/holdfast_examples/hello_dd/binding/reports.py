@@ -110,8 +110,8 @@ def _expected_line(world: World) -> Row:
     }
 
 
-def require_failed(world: World, limit: float, service: str) -> None:
-    """Raise Broken unless the report fails within `limit` seconds, with an error that names this service."""
+def require_failed(world: World, limit: float, service: str = "") -> None:
+    """Raise Broken unless the report fails within `limit` seconds, with an error that names this service if given."""
     response = _wait_for_final_status(world, world.things.get(Report), limit)
     expect(response, has_failed_because_of(service), "The stock report was not marked as failed with the right cause")
 
@@ -181,15 +181,16 @@ def has_correct_values(expected_line: Row, attempts: int = 1) -> ComplaintMatche
 
 
 def has_failed_because_of(service: str) -> ComplaintMatcher[HttpResponse]:
-    """Match a report that is marked as failed, with an error that names this service."""
+    """Match a failed report whose error names this service. If that is empty, any will do."""
 
     def complaints(report: HttpResponse) -> list[str]:
-        names_service = str(report.json_field("error.code")).startswith(api.BACKEND_SERVICES[service])
-        status = report.json_field("status")
-        if status == "failed" and names_service:
+        status, error = report.json_field("status"), report.json_field("error")
+        names_service = not service or str(report.json_field("error.code")).startswith(api.BACKEND_SERVICES[service])
+        if status == "failed" and error and names_service:
             return []
         if _is_completed_without_result(report):
             return [_NO_RESULT]
-        return [f"the report's status is {status}, and its error is {format_value(report.json_field('error'))}"]
+        return [f"the report's status is {status}, and its error is {format_value(error)}"]
 
-    return without_complaints(f"a report that has failed because of the {service}", complaints)
+    cause = f"because of the {service}" if service else "with an error"
+    return without_complaints(f"a report that has failed {cause}", complaints)

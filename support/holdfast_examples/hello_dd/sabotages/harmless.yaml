@@ -30,6 +30,14 @@
   steps:
     - patch: {kind: configmap, name: hello-dd-settings, body: {data: {EXTRA_FIELDS: "on", LOG_LEVEL: DEBUG}}}
   restart: [Deployment/api-gateway, Deployment/inventory-service, Deployment/pricing-service, Deployment/gateway-worker]
+- id: HD-H-05
+  kind: live
+  change: "DOCUMENTED_ONLY: no route or token that the team's document lacks, and the profile says so"
+  must_fail: []
+  profile: support/holdfast_examples/hello_dd/profiles/published.yaml
+  steps:
+    - patch: {kind: configmap, name: hello-dd-settings, body: {data: {DOCUMENTED_ONLY: "true"}}}
+  restart: [Deployment/api-gateway, Deployment/inventory-service, Deployment/pricing-service]
 # For the promises of any website (features/web).
 - id: WB-H-01
   kind: live

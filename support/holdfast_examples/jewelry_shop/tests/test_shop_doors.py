@@ -56,9 +56,9 @@ class NoWait:
 
 def test_which_promises_need_an_optional_feature() -> None:
     whole, in_part, none = promises_by_coverage(published("jewelry-shop"))
-    numbers = "104 304 305 401 402 403 404 405 510 606 608 701 703 804 852 853 854 951 1004 1101 1151"
+    numbers = "304 305 402 403 404 405 510 606 608 701 703 804 852 853 854 1004 1101 1151"
     assert none == {f"JS-{number}" for number in numbers.split()}
-    assert (len(whole), in_part) == (50, {"JS-202", "JS-251", "JS-601", "JS-1053"})
+    assert (len(whole), in_part) == (50, {"JS-104", "JS-202", "JS-251", "JS-401", "JS-601", "JS-951", "JS-1053"})
 
 
 def test_the_published_profile_disables_every_optional_feature_and_the_example_none() -> None:

@@ -163,3 +163,12 @@ Feature: Sentences about background work can fail
       | state  |
       | well   |
       | broken |
+
+  Scenario Outline: The connection of the workers
+    Given a shop whose "connection of the workers" is "<state>"
+    Then every background worker is connected to its queue in the cache
+
+    Examples:
+      | state  |
+      | well   |
+      | broken |

@@ -200,3 +200,39 @@ Feature: Sentences about the online store can fail
       | state  |
       | well   |
       | broken |
+
+  Scenario Outline: The problem in a log of any format
+    Given a shop whose "problem in a log of any format" is "<state>"
+    Then the gateway has logged the request as a warning or an error
+
+    Examples:
+      | state  |
+      | well   |
+      | broken |
+
+  Scenario Outline: The list of metrics
+    Given a shop whose "list of metrics" is "<state>"
+    Then the gateway and both services have metrics about their requests
+
+    Examples:
+      | state  |
+      | well   |
+      | broken |
+
+  Scenario Outline: The page at every pod
+    Given a shop whose "page at every pod" is "<state>"
+    Then every pod of the gateway shows the right stock and price again within 8 seconds
+
+    Examples:
+      | state  |
+      | well   |
+      | broken |
+
+  Scenario Outline: The report with any error
+    Given a shop whose "report with any error" is "<state>"
+    Then the report is marked as failed within 60 seconds, with an error
+
+    Examples:
+      | state  |
+      | well   |
+      | broken |

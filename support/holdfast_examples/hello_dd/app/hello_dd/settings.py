@@ -26,7 +26,7 @@ class StoreSettings(Settings):
     breaker_successes: int = Field(ge=1)
     order_abandoned_s: float = Field(gt=0)
     report_attempts: int = Field(ge=1)
-    documented_only: bool = False  # leave out the routes that only this example has
+    documented_only: bool = False  # leave out the routes and the token that only this example has
 
 
 class SettingsWithStaffToken(StoreSettings):

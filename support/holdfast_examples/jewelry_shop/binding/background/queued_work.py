@@ -15,6 +15,7 @@ from holdfast_examples.jewelry_shop.binding.shop import Shop, shop_of
 from holdfast_examples.jewelry_shop.binding.sign_in.web_session import cache_connection_problems
 
 _MIN_JOBS_BEFORE_FAULT = 5  # finished jobs, to show that the workers function at all
+_CONNECT_S = 10.0  # for a worker that has just started
 
 
 @dataclass(frozen=True, slots=True)
@@ -46,6 +47,13 @@ def start_valuation_traffic(world: World, company: str) -> None:
     except Broken as broken:
         raise Broken(replace(broken.explanation, causes=cache_connection_problems(system)), broken.timeline) from broken
     world.things.put(TimeBeforeFault(stored_jobs.database_time(system)))
+
+
+def require_workers_connected(world: World) -> None:
+    """Raise Broken unless every worker pod has a connection to the cache's primary, which holds the queue."""
+    connected: ComplaintMatcher[list[str]] = without_complaints("a connection from every background worker", list)
+    reason = "A background worker is not connected to its queue"
+    world.eventually(lambda _: cache_connection_problems(shop_of(world), [WORKER]), connected, _CONNECT_S, reason)
 
 
 def assert_accepted_jobs_finished(world: World, limit: float) -> None:

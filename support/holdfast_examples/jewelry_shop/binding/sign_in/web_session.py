@@ -190,16 +190,16 @@ def _read_stored_session(system: Shop, cookie: str) -> tuple[str, str]:
     return (keys[0], str(values[0])) if len(keys) == 1 else ("", f"{len(keys)} stored sign-ins")
 
 
-def cache_connection_problems(system: Shop) -> list[str]:
-    """Return a message if the cache has no responsive primary, or application or worker pods are not
-    connected to it.
-    """
+def cache_connection_problems(system: Shop, workloads: Sequence[str] = _CACHE_CLIENTS) -> list[str]:
+    """Return a message if the cache has no responsive primary, or pods of these workloads are not connected to it."""
     view = system.cache.view()
     if view.master is None:
         return [f"the cache has no primary: {view}"]
     pods: list[Pod] = []
-    for workload in _CACHE_CLIENTS:
+    for workload in workloads:
         pods.extend(pod for pod in system.parts.pods(workload) if not pod.leaving)
+    if not pods:
+        return [f"no pod of the {' or the '.join(workloads)} is running"]
     try:
         clients = str(system.cache.send_to_server(view.master.pod, ["CLIENT", "LIST"])[0])
     except stores.REDIS_ERRORS as error:
