@@ -461,8 +461,8 @@ document:
     "test_correlation_tracking.py: the correlation id comes back": [HD-201]
     "test_correlation_tracking.py: the correlation id stands in the services' logs": [HD-201]
     product that does not exist: [HD-123]
-    cascade with failure_mode=timeout: {ids: [HD-301, HD-241], how: the failure modes require a token}
-    ten cascades at once with failure_mode=inventory open the circuit breaker: {ids: [HD-281, HD-301], how: the failure modes require a token}
+    cascade with failure_mode=timeout: {ids: [HD-301, HD-241], how: a service is really made to hang}
+    ten cascades at once with failure_mode=inventory open the circuit breaker: [HD-281, HD-301]
   4 load and performance:
     "load-test.js: 30 s to 10 users, 60 s to 100, 30 s to 0; two products a visit": {ids: [HD-321], how: "vegeta in place of k6, which ramps up for 90 s and holds the peak for 30 s"}
     95 % of requests below 500 ms: [HD-321]

@@ -95,12 +95,6 @@ def only_one_part_is_shown(context: Context, part: str) -> None:
     )
 
 
-@then("every pod of the gateway shows the right stock and price again within {limit:Duration}")
-def pages_are_complete_again(context: Context, limit: Duration) -> None:
-    """Each pod of the gateway uses both services again in time, without a restart."""
-    pages.require_complete_on_every_pod(context.world, limit)
-
-
 @when("a customer buys {pieces:Pieces}")
 def customer_buys(context: Context, pieces: int) -> None:
     """Place one order for the scenario's product."""
@@ -166,13 +160,13 @@ def number_is_in_the_logs(context: Context) -> None:
 
 @then("the gateway has logged the request as a warning or an error")
 def request_is_logged_as_problem(context: Context) -> None:
-    """A line of the gateway's log has the request ID and the word "warn" or "error", whatever the log's format."""
+    """A line of the gateway's log has the request ID and the level warning or error, whatever the log's format."""
     request_numbers.require_logged_as_problem(context.world)
 
 
 @then("the gateway and both services have metrics about their requests")
 def services_have_metrics(context: Context) -> None:
-    """Every pod serves /metrics, and each service has a metric whose name contains "request"."""
+    """Every pod serves /metrics, and each service has a metric above zero whose name contains "request"."""
     metrics.require_request_metrics(context.world)
 
 
@@ -246,7 +240,10 @@ def report_has_failed_with_error(context: Context, limit: Duration) -> None:
     reports.require_failed(context.world, limit)
 
 
-@when("{number:Count} health checks at each pod of the gateway simulate a failure of the stock service")
+@when(
+    "{number:Count} health checks at each pod of the gateway simulate a failure of the stock service",
+    hits=[health.SIMULATION_HIT],
+)
 def health_checks_simulate_failures(context: Context, number: int) -> None:
     """Send this many health checks with a simulated failure to each pod at once, with the profile's token if any."""
     health.simulate_at_every_pod(context.world, number)

@@ -12,12 +12,6 @@ Feature: Monitoring
       Then the metrics count every request exactly once
       And no counter in the metrics ever goes down
 
-    @HD-381 @needs.instance_access @id.471
-    Scenario: The gateway and both services publish metrics about their requests
-      Given a product is in stock
-      When a customer opens the page of the product
-      Then the gateway and both services have metrics about their requests
-
   Rule: Logs are easy to search and contain no secrets
 
     @HD-401 @smoke @id.196
@@ -29,7 +23,17 @@ Feature: Monitoring
       And no password and no other secret can be read in the logs
       And no customer is named in the logs
 
+  Rule: Metrics and logs show what happens, whatever their format
+
+    Background:
+      Given a product is in stock
+
+    @HD-381 @needs.instance_access @id.471
+    Scenario: The gateway and both services publish metrics about their requests
+      When a customer opens the page of the product
+      Then the gateway and both services have metrics about their requests
+
     @HD-401 @id.472
-    Scenario: A refused request is logged as a problem, under its request ID
-      When a customer opens the page of an unknown product
+    Scenario: A refused order is logged as a problem, under its request ID
+      When a customer buys one piece more than is in stock
       Then the gateway has logged the request as a warning or an error

@@ -83,14 +83,6 @@ Feature: Orders
       Then the request is refused because the price service fails
       And the stock is as before
 
-    @HD-144 @disruptive @needs.destructive @id.473
-    Scenario: An order reserves nothing while the price service is stopped
-      Given a product is in stock
-      When every pod of the price service is stopped for up to 20 seconds
-      And a customer buys 2 pieces
-      Then the request is refused because a service is down
-      And the stock is as before
-
     @self-healing @HD-144 @disruptive @needs.fault_proxy @id.210
     Scenario: Pieces that cannot be given back at once are given back later
       Given 10 pieces of a product are in stock at 45.00
@@ -128,3 +120,13 @@ Feature: Orders
       And a customer buys 2 pieces
       Then the sale costs 2 times the price of the product
       And the stock has gone down by 2 pieces
+
+  Rule: An order that cannot get its price reserves nothing
+
+    @HD-144 @disruptive @needs.destructive @id.473
+    Scenario: An order reserves nothing while the price service is stopped
+      Given a product is in stock
+      When every pod of the price service is stopped for up to 20 seconds
+      And a customer buys 2 pieces
+      Then the request is refused because a service is down
+      And the stock is as before

@@ -19,16 +19,6 @@ Feature: The store stops calling a broken service
       And every answer comes within 200 milliseconds
       And the price service was not called for any request
 
-    @self-healing @HD-281 @HD-282 @disruptive @needs.instance_access @id.475
-    Scenario: After ten simulated failures the stock service gets a pause, and is then used again
-      The stock service works all the time. So a page without the stock shows that the gateway has not called it.
-
-      When 10 health checks at each pod of the gateway simulate a failure of the stock service
-      And a customer opens the page of the product
-      Then the right price is shown, and the other value is marked as missing
-      And every answer comes within 200 milliseconds
-      And every pod of the gateway shows the right stock and price again within 8 seconds
-
     @self-healing @HD-282 @critical @disruptive @needs.fault_proxy @id.231
     Scenario: A repaired service is soon used again, without a restart
       Given customers are buying
@@ -50,3 +40,14 @@ Feature: The store stops calling a broken service
       When the stock service fails for up to 20 seconds
       And 20 customers open the page of the product one after the other
       Then the right price is shown, and the other value is marked as missing
+
+  Rule: Simulated failures count like real ones
+
+    @HD-281 @disruptive @needs.instance_access @id.475
+    Scenario: After ten simulated failures the stock service gets a pause
+      The stock service works all the time. So a page without the stock shows that the gateway has not called it.
+
+      When 10 health checks at each pod of the gateway simulate a failure of the stock service
+      And a customer opens the page of the product
+      Then the right price is shown, and the other value is marked as missing
+      And every answer comes within 200 milliseconds

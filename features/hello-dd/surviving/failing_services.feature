@@ -47,13 +47,6 @@ Feature: Failing and slow services
         | stock service | price |
         | price service | stock |
 
-    @HD-241 @disruptive @id.476
-    Scenario: A page takes at most 2 seconds while every pod of the price service hangs
-      When every pod of the price service hangs for up to 10 seconds
-      And a customer opens the page of the product
-      Then every answer comes within 2 seconds
-      And the right stock is shown, and the other value is marked as missing
-
     @HD-243 @disruptive @needs.fault_proxy @id.239
     Scenario: A network delay of half a second makes pages half a second slower and breaks nothing
       Given customers are looking at goods
@@ -90,3 +83,12 @@ Feature: Failing and slow services
       And a customer opens the page of the product
       Then the right stock is shown, and the other value is marked as missing
       And the price service was called twice for each request
+
+  Rule: No customer waits long for a service whose pods hang
+
+    @HD-241 @disruptive @needs.destructive @id.476
+    Scenario: A page takes at most 2 seconds while every pod of the price service hangs
+      When every pod of the price service hangs for up to 10 seconds
+      And a customer opens the page of the product
+      Then every answer comes within 2 seconds
+      And the right stock is shown, and the other value is marked as missing

@@ -14,10 +14,6 @@ Feature: Background work
       Then the valuation is finished with the right sum within 15 seconds
       And every kind of ring was valued exactly once
 
-    @JS-401 @id.478
-    Scenario: Every background worker is waiting for jobs
-      Then every background worker is connected to its queue in the cache
-
     @journey @JS-402 @id.117
     Scenario: Every sale gets exactly one receipt and counts once in the total of the day
       Given "Goldregen" has 40 rings at 750.00 in stock
@@ -61,3 +57,9 @@ Feature: Background work
       Then the gold price is refreshed within 40 seconds
       And the gold price never gets older than 20 seconds
       And at most 3 updates of the gold price were missed
+
+  Rule: Background workers can receive jobs
+
+    @JS-401 @id.478
+    Scenario: Every background worker is connected to its queue
+      Then every background worker is connected to its queue in the cache

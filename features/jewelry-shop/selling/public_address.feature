@@ -13,11 +13,6 @@ Feature: Public address
       Then every answer comes within 2 seconds
       And every request reaches the application
 
-    @JS-951 @needs.ingress @id.479
-    Scenario: The shop answers under its public name
-      When 5 customers visit the shop under its public name
-      Then every answer comes within 2 seconds
-
     @JS-951 @needs.ingress @id.136
     Scenario: A hundred customers are shared among all running pods
       When 100 customers visit the shop under its public name
@@ -29,3 +24,8 @@ Feature: Public address
       When 5 customers visit the shop under an unknown name
       Then the customers are told that there is no such shop
       And no request reaches the shop
+
+    @JS-951 @needs.ingress @id.479
+    Scenario: The shop answers under its public name
+      When 5 customers visit the shop under its public name
+      Then every answer comes within 2 seconds

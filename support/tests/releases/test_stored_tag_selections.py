@@ -15,7 +15,7 @@ WITHOUT_PROXY = (
     "An order reserves nothing while the price service is stopped",
     "A report fails while the stock service is stopped",
     "A page takes at most 2 seconds while every pod of the price service hangs",
-    "After ten simulated failures the stock service gets a pause, and is then used again",
+    "After ten simulated failures the stock service gets a pause",
 )
 
 

@@ -5,16 +5,19 @@ from __future__ import annotations
 from collections.abc import Collection
 from dataclasses import dataclass
 
-from holdfast import ComplaintMatcher, HttpResponse, Unknown, World, without_complaints
+from holdfast import Broken, ComplaintMatcher, HttpResponse, Unknown, World, without_complaints
+from holdfast.plugin.faults import Hit, Means, Whom
+from holdfast_examples.common.binding import shared_faults
 from holdfast_examples.common.binding.capabilities import require_capabilities
 from holdfast_examples.common.binding.rejections import RequestBatch
 from holdfast_examples.common.binding.responses import describe_status
-from holdfast_examples.hello_dd.binding import api
+from holdfast_examples.hello_dd.binding import api, pages
 from holdfast_examples.hello_dd.binding.store import GATEWAY, STOCK, store_of
 
 # The word in a step -> whether the caller has the staff token.
 STAFF = {"with": True, "without": False}
 _NEEDS_TOKEN = (401, 403)
+SIMULATION_HIT = Hit(Means("requests that simulate a failure"), Whom.OTHER, target="the circuit breaker of the gateway")
 
 
 @dataclass(frozen=True, slots=True)
@@ -42,17 +45,21 @@ def simulate(world: World, *, staff: bool) -> HealthCheck:
 
 
 def simulate_at_every_pod(world: World, count: int) -> None:
-    """Have each gateway pod simulate `count` failures of the stock service at once.
+    """Have each gateway pod simulate `count` failures of the stock service at once, which opens its circuit breaker.
 
     Raises Skipped if the store asks for a token, and the profile has none.
     """
     system = store_of(world)
     request = api.health("inventory", system.secret(system.own.failure_token) if system.own.failure_token else "")
+    shared_faults.prepare_direct_fault(world)
+    system.clean_up("wait until the gateway uses the stock service again", lambda: pages.await_complete(world))
     for pod in system.parts.ready_pods(GATEWAY):
-        responses = system.pod_client(pod, GATEWAY).send_all([request] * count, count)
-        if any(response.status in _NEEDS_TOKEN for response in responses):
-            require_capabilities(system.profile, "failure_token")
-            raise Unknown("the store rejects the token for simulated failures: correct own.failure_token")
+        for response in system.pod_client(pod, GATEWAY).send_all([request] * count, count):
+            if response.status in _NEEDS_TOKEN:
+                require_capabilities(system.profile, "failure_token")
+                raise Unknown("the store rejects the token for simulated failures: correct own.failure_token")
+            if not response.status or 400 <= response.status < 500:
+                raise Broken(f"The store cannot simulate a failure: the health check {describe_status(response)}.")
 
 
 def reports_unhealthy(services: Collection[str]) -> ComplaintMatcher[HealthCheck]:

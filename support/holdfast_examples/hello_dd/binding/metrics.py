@@ -23,9 +23,9 @@ def _missing_metrics(world: World) -> list[str]:
         for pod in system.parts.ready_pods(workload):
             response = system.pod_client(pod, workload).send("GET", "/metrics")
             if response.status == 200:
-                names.extend(name for name, _ in telemetry.series_in(response))
+                names.extend(name for (name, _), value in telemetry.series_in(response).items() if value > 0)
             else:
                 problems.append(f"/metrics of {pod.name} {describe_status(response)}")
-        if not any("request" in name for name in names):
-            problems.append(f'no metric of the {workload} has "request" in its name')
+        if not any("request" in name and not name.startswith("promhttp_") for name in names):  # that counts scrapes
+            problems.append(f"no metric of the {workload} has counted a request")
     return problems

@@ -20,6 +20,7 @@ SECTIONS = {"stock": "inventory", "price": "pricing"}
 _VALUE_FIELDS = {"stockLevel", "reservedStock", "availableStock", "inStock", "basePrice"}
 _MAX_BULK_SIZE = 100
 _CONCURRENCY = 4
+_BREAKER_PAUSE_S = 90.0  # the team's design keeps a circuit breaker open for 60 s
 _TRIAL_PAGES = 5  # more than the trial calls that a circuit breaker makes before it closes
 _PRODUCTS_QUERY = """
 SELECT product_id, stock_level, reserved_stock, base_price
@@ -64,10 +65,10 @@ def open_on_every_pod(world: World, workload: str, count: int) -> Pages:
     return Pages("The page of a product", responses, [product])
 
 
-def require_complete_on_every_pod(world: World, limit: float) -> None:
-    """Raise Broken unless every gateway pod shows the right stock and price within `limit` seconds."""
-    reason = f"The gateway did not use both services again within {limit:g} s"
-    world.eventually(lambda _: _poll_every_pod(world), show_correct_values(SECTIONS), limit, reason)
+def await_complete(world: World) -> None:
+    """Wait until every gateway pod shows the right stock and price. Raises Broken if a circuit breaker stays open."""
+    reason = "The gateway does not use both services again"
+    world.eventually(lambda _: _poll_every_pod(world), show_correct_values(SECTIONS), _BREAKER_PAUSE_S, reason)
 
 
 def _poll_every_pod(world: World) -> PagesWithRows:

@@ -10,7 +10,7 @@ from holdfast_examples.common.binding.rejections import RequestBatch
 from holdfast_examples.hello_dd.binding.store import GATEWAY, PRICE, STOCK
 
 _LOG_WINDOW_S = 120  # long enough to include all of a scenario's requests
-_PROBLEM = re.compile("warn|error", re.IGNORECASE)
+_PROBLEM = re.compile(r'\b(warn|warning|error)\b(?!"\s*:)', re.IGNORECASE)  # but not a JSON key
 
 
 def require_ids_logged(world: World) -> None:

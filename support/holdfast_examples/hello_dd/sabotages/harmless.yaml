@@ -37,7 +37,7 @@
   profile: support/holdfast_examples/hello_dd/profiles/published.yaml
   steps:
     - patch: {kind: configmap, name: hello-dd-settings, body: {data: {DOCUMENTED_ONLY: "true"}}}
-  restart: [Deployment/api-gateway, Deployment/inventory-service, Deployment/pricing-service]
+  restart: [Deployment/api-gateway, Deployment/inventory-service, Deployment/pricing-service, Deployment/gateway-worker]
 # For the promises of any website (features/web).
 - id: WB-H-01
   kind: live

@@ -214,6 +214,6 @@ def test_scenarios_that_parse_json_logs_are_tagged() -> None:
 def test_the_number_of_promises_that_run_with_each_profile() -> None:
     example = load_profile("hello-dd")
     assert tuple(map(len, promises_by_coverage(example))) == (32, 0, 0)
-    assert tuple(map(len, promises_by_coverage(PUBLISHED))) == (5, 16, 11)
+    assert tuple(map(len, promises_by_coverage(PUBLISHED))) == (5, 15, 12)
     with_proxy = PUBLISHED.model_copy(update={"fault_proxy": example.fault_proxy, "traces": example.traces})
     assert tuple(map(len, promises_by_coverage(with_proxy))) == (16, 12, 4)

@@ -219,15 +219,6 @@ Feature: Sentences about the online store can fail
       | well   |
       | broken |
 
-  Scenario Outline: The page at every pod
-    Given a shop whose "page at every pod" is "<state>"
-    Then every pod of the gateway shows the right stock and price again within 8 seconds
-
-    Examples:
-      | state  |
-      | well   |
-      | broken |
-
   Scenario Outline: The report with any error
     Given a shop whose "report with any error" is "<state>"
     Then the report is marked as failed within 60 seconds, with an error
