@@ -68,6 +68,15 @@ def test_a_slow_first_second_does_not_lower_the_rate():
     assert not simulate(Queue(lambda now: 5 if now < 1.5 else 500), 8, slow_start=True).is_slow
 
 
+@pytest.mark.parametrize(("until", "has_failures"), [(3.02, False), (5, True)])
+def test_only_a_conflict_that_outlasts_the_extra_requests_is_a_failure(until, has_failures):
+    conflict = Result("fail", "please retry", 409)
+    journal = simulate(lambda now: (0.005, conflict if 3 <= now < until else OK), 8, 10, most=100, slow_start=True)
+    assert journal.set_aside
+    assert not any(attempt.extra for attempt in journal.attempts() if attempt.start > 3.1)
+    assert any(attempt.failed for attempt in journal.attempts()) is has_failures
+
+
 def test_the_ramp_stops_growing_when_parallel_requests_fail():
     busy_until = 0.0
 

@@ -413,6 +413,9 @@ class AgentRun:
             return False
         line, served = {"end": now(), **result.line()}, result.outcome in ("ok", "uncopied")
         self._journal.write("outcome", **identity, **line)
+        is_conflict = result.status == _CONFLICT and not served
+        if is_conflict and (extra or self._pace.extra_factor):  # the extra requests made our own writes overlap
+            self._set_aside(probe.name, [seq])
         self._brake.record_end(probe.name, seq, "" if served else str(line.get("error", "no answer")), now())
         self._backoff.record_end(probe.name, seq, now(), served=served)
         if self._budget:
@@ -420,7 +423,7 @@ class AgentRun:
         if served:
             self._pace.record_response((probe.name, extra), planned, now())
         else:
-            self._pace.record_failure((probe.name, extra), planned, now(), is_conflict=result.status == _CONFLICT)
+            self._pace.record_failure((probe.name, extra), planned, now(), is_conflict=is_conflict)
             if self._slow_start and not (self._faulted or self._braked) and exhausted_setting(result.error):
                 self._braked = True  # at the first such error, because the application needs the connections
                 counts = {"failed": 1, "of": 1, "well_at_first": False, "ever_served": False}

@@ -28,6 +28,7 @@ FULL_RECOVERY_S = 120.0  # the system must be healthy again this soon after ever
 
 _BEYOND_LIMIT_S = 10.0  # an outage is watched this much longer than its limit, so that a narrow miss gets both bounds
 _WARM_UP_S = 3.0  # without any failure
+_RATE_TRIAL_S = 5.0  # in place of that, if the warm-up also has to show which higher rate is safe
 _MAX_FAILING_SECONDS = 5  # a warm-up ends once attempts have failed in this many different seconds
 _STREAK_AFTER_RELAPSE = 80  # a short streak may come by chance, if it is tried for again and again
 _EXTENSION_S = 30.0  # long enough for several requests at the lowest rate that a profile may set
@@ -114,7 +115,7 @@ class TrafficWatch:
         """Return the current number of consecutive successes at the endpoint that has the fewest.
 
         Once there are enough, the measurement starts with them: earlier failures say nothing about the fault. If no
-        request has failed, and no higher rate is on trial, a few seconds of successes count as enough.
+        request has failed, a few seconds of successes count as enough.
         """
         traffic = self.traffic
         attempts_by_endpoint = self._read_endpoints()
@@ -126,22 +127,19 @@ class TrafficWatch:
         streaks = [latest_streak(attempts, nextafter(last_failure, inf)) for attempts in attempts_by_endpoint]
         shortest = min(streak.confirmed for streak in streaks)
         has_failed = last_failure > -inf or any(attempt.failed for attempt in chain(*attempts_by_endpoint))
-        if not (has_failed or self._tries_higher_rates) and all(map(self._shows_working_service, streaks)):
+        if not has_failed and all(map(self._shows_working_service, streaks)):
             shortest = max(shortest, traffic.specification.min_successes)
         if shortest >= traffic.specification.min_successes:
             traffic.run.journal.warm_up_ended_at = max(streak.since for streak in streaks)
         return shortest
 
-    @property
-    def _tries_higher_rates(self) -> bool:
-        """Whether the warm-up also has to show which rate is safe. Conflicts between writes are rare at first."""
-        journal = self.traffic.run.journal
-        return not journal.is_slow and self.traffic.specification.max_rate > sum(journal.planned_rates.values())
-
     def _shows_working_service(self, streak: Streak) -> bool:
         """Return whether a streak is long enough for a fault to follow. Writes must have reached every instance."""
-        instances = self.traffic.specification.instances if self.traffic.ledger else 1
-        return streak.duration_s >= _WARM_UP_S and streak.confirmed >= max(MIN_BASELINE, requests_to_reach(instances))
+        specification, journal = self.traffic.specification, self.traffic.run.journal
+        tries_higher_rates = not journal.is_slow and specification.max_rate > sum(journal.planned_rates.values())
+        has_lasted = streak.duration_s >= (_RATE_TRIAL_S if tries_higher_rates else _WARM_UP_S)
+        instances = specification.instances if self.traffic.ledger else 1
+        return has_lasted and streak.confirmed >= max(MIN_BASELINE, requests_to_reach(instances))
 
     def _keeps_failing(self) -> bool:
         """Return whether to abandon the warm-up: after an emergency stop, or repeated failures before any fault."""

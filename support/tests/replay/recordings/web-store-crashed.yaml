@@ -15,33 +15,33 @@ downtime:
   0.203:
     verdict: inconclusive
     bounds: [0.0, 0.4059]
-    successes: [209, 203]
-    measured: [14.2599, null]
-    warm_up_ended: 28.65
+    successes: [492, 203]
+    measured: [0.0003, null]
+    warm_up_ended: 5.45
     judged_at: 49.0828
     gave_up: false
     stopped: true
-    rate_requests: [100 at 0.00, 0 at 28.65, 100 at 37.48, 0 at 48.68]
+    rate_requests: [100 at 0.00, 0 at 5.45, 100 at 37.48, 0 at 48.68]
   1.0:
     verdict: kept
     bounds: [0.0, 0.4059]
-    successes: [209, 203]
-    measured: [14.2599, null]
-    warm_up_ended: 28.65
+    successes: [492, 203]
+    measured: [0.0003, null]
+    warm_up_ended: 5.45
     judged_at: 49.0828
     gave_up: false
     stopped: true
-    rate_requests: [100 at 0.00, 0 at 28.65, 100 at 37.48, 0 at 48.68]
+    rate_requests: [100 at 0.00, 0 at 5.45, 100 at 37.48, 0 at 48.68]
   30.0:
     verdict: kept
     bounds: [0.0, 0.4059]
-    successes: [209, 203]
-    measured: [14.2599, null]
-    warm_up_ended: 28.65
+    successes: [492, 203]
+    measured: [0.0003, null]
+    warm_up_ended: 5.45
     judged_at: 49.0828
     gave_up: false
     stopped: true
-    rate_requests: [100 at 0.00, 0 at 28.65, 100 at 37.48, 0 at 48.68]
+    rate_requests: [100 at 0.00, 0 at 5.45, 100 at 37.48, 0 at 48.68]
 requests:
   requests: [222, 222]
   failed: [15, 15]
