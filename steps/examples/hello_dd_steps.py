@@ -95,6 +95,13 @@ def only_one_part_is_shown(context: Context, part: str) -> None:
     )
 
 
+@then("the page was made without the stock service")
+def stock_service_was_not_called(context: Context) -> None:
+    """The page has no stock although the stock service works, so the gateway's circuit breaker is open."""
+    reason = "The gateway still calls the stock service after its failures"
+    expect(pages.pages_with_stored_rows(context.world), pages.show_no_stock(), reason)
+
+
 @when("a customer buys {pieces:Pieces}")
 def customer_buys(context: Context, pieces: int) -> None:
     """Place one order for the scenario's product."""

@@ -45,9 +45,8 @@ Feature: The store stops calling a broken service
 
     @HD-281 @disruptive @needs.instance_access @id.475
     Scenario: After ten simulated failures the stock service gets a pause
-      The stock service works all the time. So a page without the stock shows that the gateway has not called it.
-
       When 10 health checks at each pod of the gateway simulate a failure of the stock service
       And a customer opens the page of the product
-      Then the right price is shown, and the other value is marked as missing
+      Then the page was made without the stock service
+      And the right price is shown, and the other value is marked as missing
       And every answer comes within 200 milliseconds

@@ -66,6 +66,7 @@ CONTROLS: dict[str, Control] = {
     "number in logs of any format": looked_at("request_numbers._not_logged", [], ["not in the log of the gateway"]),
     "problem in a log of any format": looked_at("request_numbers._not_logged_as_problem", [], ["no warning"]),
     "list of metrics": looked_at("metrics._missing_metrics", [], ["no metric of the gateway"]),
+    "page without a stock": looked_at("pages.pages_with_stored_rows", shown(inventory=MISSING), shown()),
     "report with any error": looked_at("reports._wait_for_final_status", FAILED, report(), _REPORT),
     "sentence in a refusal": thing(RequestBatch("An order", [_TOLD]), RequestBatch("An order", [answer(502)])),
     "finished report": looked_at(

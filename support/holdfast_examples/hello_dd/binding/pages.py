@@ -153,6 +153,16 @@ def show_correct_values(sections: Collection[str]) -> ComplaintMatcher[PagesWith
     return without_complaints(f"the right {' and '.join(sections)} on every page, and no made-up values", complaints)
 
 
+def show_no_stock() -> ComplaintMatcher[PagesWithRows]:
+    """Match pages that have no stock level."""
+
+    def complaints(shown: PagesWithRows) -> list[str]:
+        levels = [response.json_field("inventory.stockLevel") for response in shown.pages.answers]
+        return [f"a page shows a stock of {level}" for level in levels if level is not None]
+
+    return without_complaints("no stock on the page, because the circuit breaker is open", complaints)
+
+
 def _page_problems(shown: PagesWithRows, response: HttpResponse, sections: Collection[str]) -> Iterator[str]:
     """Yield what is wrong with one response, which is either a product's page or a bulk result."""
     if response.status != 200 or not isinstance(response.body, dict):

@@ -227,3 +227,12 @@ Feature: Sentences about the online store can fail
       | state  |
       | well   |
       | broken |
+
+  Scenario Outline: The page without a stock
+    Given a shop whose "page without a stock" is "<state>"
+    Then the page was made without the stock service
+
+    Examples:
+      | state  |
+      | well   |
+      | broken |
