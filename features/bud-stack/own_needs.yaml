@@ -3,42 +3,37 @@
 
 accounts/privacy_and_permissions.feature:
   A stranger can neither see nor change what belongs to a customer: [clusters, platform_tables, example_models]
-  A visitor who <asks to be an administrator> stays an ordinary customer: [platform_tables, example_models]
   No internal function answers a stranger: [internal_routes]
   A forged progress message changes nothing: [clusters, platform_tables, example_models, internal_routes]
   Passwords, API keys and kubeconfigs cannot be read anywhere: [clusters, platform_tables, redis_streams]
 
 accounts/signing_up.feature:
-  A new customer can log in at once: [platform_tables]
-  Ten sign-ups with one email address make one account: [platform_tables]
   Nobody learns who has an account by asking for a reset code: [redis_streams]
   The new password works, and the old password and the old sessions do not: [redis_streams]
   A reset code works once, for a short time, and only for a strong password: [redis_streams, refusal_codes]
   A sixth request for a reset code is refused: [redis_streams]
 
 models/deploying.feature:
-  every scenario: [platform_tables]
-  A deployed model answers its first question within a minute: [clusters, example_models, internal_routes]
-  The operator is told when <cause>, and another model keeps answering: [clusters, example_models]
-  A wrong name or setting is refused before a workflow starts: [clusters, example_models, refusal_codes]
-  The workflow for <a cluster or model> can be cancelled at <a stage>: [clusters, example_models, redis_streams]
-  Only the person who started a workflow can cancel it, and only once: [clusters, example_models]
-  A finished workflow cannot be cancelled: [clusters]
-  A removed model stops answering, and its past usage is still shown: [clusters, example_models]
-  The operator cannot remove anything that a running model needs: [clusters, example_models]
-  Messages that come again or late change nothing: [clusters, example_models, redis_streams]
-  A step that does not belong to the form is refused: [example_models, refusal_codes]
-  Nobody can continue the form of somebody else: [example_models]
-  All parts list the same models after a removal, a success and a failure: [clusters, example_models]
+  A deployed model answers its first question within a minute: [clusters, platform_tables, example_models, internal_routes]
+  The operator is told when <cause>, and another model keeps answering: [clusters, platform_tables, example_models]
+  A wrong name or setting is refused before a workflow starts: [clusters, platform_tables, example_models, refusal_codes]
+  The workflow for <a cluster or model> can be cancelled at <a stage>: [clusters, platform_tables, example_models, redis_streams]
+  Only the person who started a workflow can cancel it, and only once: [clusters, platform_tables, example_models]
+  A finished workflow cannot be cancelled: [clusters, platform_tables]
+  A removed model stops answering, and its past usage is still shown: [clusters, platform_tables, example_models]
+  The operator cannot remove anything that a running model needs: [clusters, platform_tables, example_models]
+  Messages that come again or late change nothing: [clusters, platform_tables, example_models, redis_streams]
+  A step that does not belong to the form is refused: [platform_tables, example_models, refusal_codes]
+  Nobody can continue the form of somebody else: [platform_tables, example_models]
+  All parts list the same models after a removal, a success and a failure: [clusters, platform_tables, example_models]
 
 models/models_and_clusters.feature:
-  every scenario: [platform_tables]
-  A cloud model is added exactly once: [example_models]
-  A cloud model of unknown origin is not added: [example_models]
-  A new cluster is available within a minute, with its real size: [clusters, internal_routes]
-  The operator is told when <cause>: [clusters]
-  The right clusters are suggested for <a need>: [clusters, example_models, internal_routes]
-  A cluster cannot be chosen for more users than it can still serve: [clusters, example_models, internal_routes]
+  A cloud model of unknown origin is not added: [platform_tables, example_models]
+  A new cluster is available within a minute, with its real size: [clusters, platform_tables, internal_routes]
+  The operator is told when <cause>: [clusters, platform_tables]
+  A wrong kubeconfig is refused before a workflow starts: [refusal_codes]
+  The right clusters are suggested for <a need>: [clusters, platform_tables, example_models, internal_routes]
+  A cluster cannot be chosen for more users than it can still serve: [clusters, platform_tables, example_models, internal_routes]
 
 models/questions_and_usage.feature:
   A new customer asks a model a question, and sees the usage: [clusters, platform_tables, example_models]
@@ -61,11 +56,10 @@ surviving/crashes_and_releases.feature:
   No model can be deployed to a cluster while it locks the platform out: [clusters, platform_tables, example_models]
 
 surviving/load.feature:
-  every scenario: [platform_tables, example_models]
-  Five models are deployed at the same moment: [clusters, internal_routes]
-  Only one of two models with the same name is deployed: [clusters, internal_routes]
-  At twenty questions a second, almost every answer comes within half a second: [clusters]
-  A model for twice as many users answers clearly more questions: [clusters]
+  Five models are deployed at the same moment: [clusters, platform_tables, example_models, internal_routes]
+  Only one of two models with the same name is deployed: [clusters, platform_tables, example_models, internal_routes]
+  At twenty questions a second, almost every answer comes within half a second: [clusters, platform_tables, example_models]
+  A model for twice as many users answers clearly more questions: [clusters, platform_tables, example_models]
 
 surviving/outages.feature:
   Every confirmed project is there after a crash of the database: [refusal_codes]
@@ -79,11 +73,10 @@ surviving/readiness.feature:
   Every sidecar is healthy, has its components, and shares stored values: [dapr]
 
 surviving/services_together.feature:
-  every scenario: [platform_tables, example_models]
-  Submitting the form for <a cluster or model> twice starts only one workflow: [clusters, internal_routes]
-  The workflow for <a cluster or model> runs once although an answer of the cluster service is lost: [clusters, internal_routes]
-  The operator can continue when the <service> is back: [clusters]
-  Questions are answered, and recorded later, when <something fails>: [clusters, fault_account]
-  No progress message is lost when <something fails>: [clusters, fault_account, internal_routes]
-  Unreadable messages are set aside, and change nothing: [redis_streams]
-  Unreadable messages do not delay other messages: [clusters, redis_streams]
+  Submitting the form for <a cluster or model> twice starts only one workflow: [clusters, platform_tables, example_models, internal_routes]
+  The workflow for <a cluster or model> runs once although an answer of the cluster service is lost: [clusters, platform_tables, example_models, internal_routes]
+  The operator can continue when the <service> is back: [clusters, platform_tables, example_models]
+  Questions are answered, and recorded later, when <something fails>: [clusters, platform_tables, example_models, fault_account]
+  No progress message is lost when <something fails>: [clusters, platform_tables, example_models, fault_account, internal_routes]
+  Unreadable messages are set aside, and change nothing: [platform_tables, example_models, redis_streams]
+  Unreadable messages do not delay other messages: [clusters, platform_tables, example_models, redis_streams]

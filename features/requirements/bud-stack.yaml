@@ -31,6 +31,7 @@ requirements:
     - each of the six services handles one real request; the database has its newest schema, the cache keeps a value, an
       operator logs in
     - when two components are made to fail, the check names both
+    - a plainer check needs no internal route; the services that it cannot put to work answer on their health page
   limit: 60 s for the whole check
   refusal: a component that reports healthy but cannot do its work counts as broken
   harm: disruptive
@@ -253,6 +254,7 @@ requirements:
     - the five steps are reported in order
     - as soon as the status is "running", all desired pods are ready in the chosen cluster, and the first inference
       request succeeds
+    - a deployed cloud model is listed as running, and has its row and its route; no question is sent to its provider
   limit: 60 s; 300 s for real models
   limit_in_words: The deployment takes at most 60 s, or 300 s for real models.
   refusal: before that the gateway does not know the model
@@ -318,7 +320,7 @@ requirements:
     - every state is recorded from start to end; the remaining time never grows
     - repeated, late and out-of-order messages change nothing, and the next valid one takes effect
   limit: none
-  refusal: a step that does not belong to the workflow, or that comes from another person
+  refusal: a step that does not belong to the workflow, that comes from another person, or that follows the last one
   harm: none
 
 # ------------------------------------------------------------------ Questions and usage
@@ -420,6 +422,7 @@ requirements:
   priority: P1
   evidence:
     - after a deployment, a failed one and a removal each running model has its row, its route and its workload, and nothing has one without the others
+    - a deployed cloud model has its entry, its row and its route, and a removed one has none
   limit: 10 s after the last change
   limit_in_words: All components agree within 10 s after the last change.
   refusal: the check must detect a workload that the scenario creates directly, or the result is inconclusive
@@ -531,7 +534,7 @@ requirements:
   priority: P2
   evidence:
     - as many finished workflows, rows, workloads and routes as deployments, all with different names
-    - the same for two cloud models with one name
+    - the same for two cloud models with one name, and for five deployments of one cloud model
   limit: 5 within 180 s
   limit_in_words: Five simultaneous deployments are all complete within 180 s.
   refusal: the deployment that loses the race reports the name conflict, and leaves nothing behind

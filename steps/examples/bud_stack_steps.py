@@ -22,6 +22,7 @@ from holdfast_examples.bud_stack.binding.questions import inference_requests, us
 from holdfast_examples.bud_stack.binding.reasons import NO_SESSION, UNAVAILABLE
 from holdfast_examples.bud_stack.binding.records import WorkflowState
 from holdfast_examples.bud_stack.binding.work import (
+    cloud_deployments,
     disruptions,
     messages,
     mistakes,
@@ -240,9 +241,15 @@ def operator_checks_health(context: Context) -> None:
     context.world.things.put(health.check_health(context.world))
 
 
+@when("the operator checks the connections to the services, the database and the cache")
+def operator_checks_connections(context: Context) -> None:
+    """Log in, read the usage, open the other services' health pages, and use both stores. Keep the report."""
+    context.world.things.put(health.check_connections(context.world))
+
+
 @then("the health check shows within {limit:Duration} that every part works")
 def health_is_good(context: Context, limit: Duration) -> None:
-    """The health check reports every component as healthy, after running a real operation on each."""
+    """The health check reports every component that it has checked as healthy."""
     report = context.world.things.get(health.HealthReport)
     expect(
         report, health.finds_all_working(limit), "The health check did not report every component as healthy in time"
@@ -324,6 +331,19 @@ def operator_is_told(context: Context, limit: Duration, cause: progress.Expected
     progress.assert_failed(context.world, limit, cause)
 
 
+@then("a step of the workflow is shown as failed within {limit:Duration}, with a message")
+def step_is_shown_as_failed(context: Context, limit: Duration) -> None:
+    """The workflow shows a failed step and a message for it in time, counted from when it was submitted."""
+    progress.assert_step_failed(context.world, limit)
+
+
+@then("the workflow goes no further, and the cluster is not listed")
+def workflow_has_stopped(context: Context) -> None:
+    """No step starts after the failed one, no step goes backwards, and the cluster is not among those on offer."""
+    problems = progress.check_stopped(platform_of(context.world))
+    expect(problems, has_no_problems("a workflow that has stopped, and no cluster"), "A failed workflow had an effect")
+
+
 @then("the steps of the workflow were reported in order, and the progress never went back")
 def steps_were_in_order(context: Context) -> None:
     """At every poll, the workflow's progress only moved forward and its remaining time never grew."""
@@ -379,6 +399,12 @@ def components_list_same_models(context: Context, limit: Duration) -> None:
     verification.assert_agreement(context.world, limit)
 
 
+@then("application, database and gateway agree within {limit:Duration} which deployments run")
+def components_list_same_deployments(context: Context, limit: Duration) -> None:
+    """Each deployed cloud model has one running entry, one row and one route. A removed one has none of them."""
+    cloud_deployments.assert_agreement(context.world, limit)
+
+
 @then("exactly the clusters with enough room are suggested within {limit:Duration}, the cheapest first")
 def right_clusters_are_suggested(context: Context, limit: Duration) -> None:
     """The recommendations match the capacity that the clusters report. If none fits, the response says why."""
@@ -410,7 +436,7 @@ def form_is_not_lost(context: Context) -> None:
 
 @then("the operator can continue within {limit:Duration} after the failure has ended")
 def operator_can_go_on(context: Context, limit: Duration) -> None:
-    """After the fault, the operator's request is accepted in time and its workflow completes."""
+    """After the fault, the operator's request is accepted in time. A model's workflow then completes."""
     disruptions.assert_retry_succeeds(context.world, limit)
 
 

@@ -146,3 +146,17 @@ Feature: Deploying models
       And the operator deploys a model
       And the operator deploys a model that only answers with errors
       Then application, database, gateway and cluster agree within 10 seconds which models run
+
+  Rule: A model in a provider's cloud is deployed without a cluster
+
+    @journey @BS-261 @needs.redis @id.580
+    Scenario: A provider's model is shown as running, and the gateway has its route
+      When the operator deploys a provider's model
+      Then the workflow is completed within 60 seconds
+      And application, database and gateway agree within 10 seconds which deployments run
+
+    @BS-344 @needs.redis @id.581
+    Scenario: All parts list the same deployments of a provider's model after a removal
+      Given the operator has deployed a provider's model twice
+      When the operator removes the first of these deployments
+      Then application, database and gateway agree within 10 seconds which deployments run

@@ -77,3 +77,18 @@ Feature: Cloud models and clusters
       Then the request is refused because the cluster has too little room
       And nothing stored has changed
       But the same request is accepted for one user fewer
+
+  Rule: A workflow that has finished or failed goes no further
+
+    @BS-267 @id.582
+    Scenario: The form of a finished workflow cannot be submitted again
+      Given the operator has added a cloud model
+      When the operator submits the form again with another name
+      Then the request is refused because the workflow has ended
+      And nothing stored has changed
+
+    @BS-262 @BS-267 @id.583
+    Scenario: The workflow for a cluster that cannot be reached stops at the step that fails
+      When the operator adds a cluster that cannot be reached
+      Then a step of the workflow is shown as failed within 60 seconds, with a message
+      And the workflow goes no further, and the cluster is not listed

@@ -44,3 +44,11 @@ Feature: Many models and many questions
       When the operator deploys a slow model twice, for one user and for two users
       Then every workflow is completed within 60 seconds
       And the model for more users has more pods, and answers at least 50 % more questions
+
+  Rule: Deployments of a provider's model do not disturb each other
+
+    @BS-501 @needs.redis @id.584
+    Scenario: A provider's model is deployed five times at the same moment
+      When the operator deploys a provider's model five times at the same moment
+      Then every workflow is completed within 180 seconds
+      And application, database and gateway agree within 10 seconds which deployments run

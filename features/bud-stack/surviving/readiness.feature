@@ -29,3 +29,10 @@ Feature: Readiness of the platform for models
       When the operator stores a value through one sidecar, and checks every sidecar
       Then the sidecars are healthy, share the value, and have the components and topics that the profile lists
       And every answer comes within 3 seconds
+
+  Rule: Every service and store can be reached
+
+    @BS-602 @needs.redis @id.585
+    Scenario: Every service answers on its port, the database has its tables, and the cache keeps a value
+      When the operator checks the connections to the services, the database and the cache
+      Then the health check shows within 60 seconds that every part works

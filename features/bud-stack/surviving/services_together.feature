@@ -96,3 +96,19 @@ Feature: Services working together
       When the application gets two unreadable messages
       And the operator adds a cluster
       Then the workflow is completed within 30 seconds
+
+  Rule: A form that needs a stopped service is refused, and accepted later
+
+    @self-healing @BS-342 @disruptive @needs.destructive @id.586
+    Scenario Outline: The form for <something> is accepted once the <service> is back
+      Given the operator has filled in the form for <something>
+      When every pod of the <service> is stopped for up to 30 seconds
+      And the operator submits the form
+      Then the request is refused because the <service> is down
+      And every answer comes within 10 seconds
+      And the operator can continue within 30 seconds after the failure has ended
+
+      Examples: Forms that need no real cluster
+        | service         | something                        |
+        | cluster service | a cluster that cannot be reached |
+        | simulator       | a simulation                     |

@@ -35,7 +35,7 @@ own:
     renewal: {attempts: 20, seconds: 10}
     lock: {attempts: 5, seconds: 8}
     code_s: 30
-  schemas: {budapp: "001", budcluster: "001", budmetrics: "001"}
+  schemas: {budapp: "002", budcluster: "001", budmetrics: "001"}
   clusters: true
   empty_cache: true
   fault_account: {secret: bud-postgres/FAULT_PASSWORD, user: acceptance_fault}

@@ -113,12 +113,36 @@ class HealthReport:
 
 
 def check_health(world: World) -> HealthReport:
-    """Check every component, even after one has failed, and attach the results to the report."""
+    """Run a real operation on every component."""
     require_capabilities(world.installation.profile, "internal_routes", "example_models")
+    return _run_checks(platform_of(world), CHECKS)
+
+
+def _health_page_check(service: str) -> Check:
+    """Return a check that the service's /health responds on the port that the profile gives."""
+    return lambda system: describe_failures([system.service(service).ask(HttpRequest("GET", "/health"))])
+
+
+def check_connections(world: World) -> HealthReport:
+    """Check the stores and the profile's services, as far as the published platform's routes allow.
+
+    A service that they cannot put to work is only asked for its health page.
+    """
     system = platform_of(world)
+    checks = {name: CHECKS[name] for name in ("database", "cache")}
+    for service in system.profile.section("workloads"):
+        if service in (platform.APPLICATION, platform.USAGE_SERVICE):
+            checks[service] = CHECKS[service]
+        elif service in CHECKS:
+            checks[service] = _health_page_check(service)
+    return _run_checks(system, checks)
+
+
+def _run_checks(system: Platform, checks: Mapping[str, Check]) -> HealthReport:
+    """Run every check, even after one has failed, and attach the results to the report."""
     problems: dict[str, Sequence[str]] = {}
     started_at = time.monotonic()
-    for component, check in CHECKS.items():
+    for component, check in checks.items():
         try:
             problems[component] = check(system)
         except (Broken, SqlError, *stores.REDIS_ERRORS) as error:

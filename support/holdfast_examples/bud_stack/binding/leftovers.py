@@ -26,6 +26,7 @@ _RESOURCES = {
     "POST /endpoints/{}/delete-workflow": f"endpoint WHERE project_id IN {_PROJECT_IDS}",
     "POST /clusters/{}/delete-workflow": f"cluster WHERE {_HAS_MARK.format('name')}",
     "DELETE /models/{}": f"model WHERE {_HAS_MARK.format('name')}",
+    "DELETE /proprietary/credentials/{}": f"proprietary_credential WHERE {_HAS_MARK.format('name')}",
     "DELETE /projects/{}": f"project WHERE created_by IN {_ACCOUNT_IDS}",
     "DELETE /users/{}": f"account WHERE {_HAS_MARK.format('email')}",
 }
@@ -49,7 +50,7 @@ def remove(system: Platform) -> None:
     If a removal fails, finish the rest and raise Broken.
     """
     if not system.own.platform_tables:
-        _remove_accounts(system)
+        _remove_listed(system)
         return
     with ExitStack() as clean_ups:
         if system.world.suite.once.first("remove what killed runs have left on the platform"):
@@ -61,20 +62,26 @@ def remove(system: Platform) -> None:
         _end_workflows(system)
 
 
-def _remove_accounts(system: Platform) -> None:
-    """Remove the scenario's accounts and their projects, as far as the API lists them.
+def _remove_listed(system: Platform) -> None:
+    """Remove the scenario's data as far as the API lists it.
 
-    This suffices without `own.platform_tables`, because no workflow is created then.
+    This suffices without `own.platform_tables`, because no cluster is added then, so each removal completes at once.
     """
+    operator = system.operator
+    # A workflow that has ended cannot be deleted, so error responses are expected.
+    system.send_all([system.request_as(operator, f"DELETE /workflows/{one}") for one in system.workflow_ids], 1)
     account_ids = [account["id"] for account in system.accounts()]
     owners = {*account_ids, *system.account_ids}
-    paths = []
-    if owners:
-        for entry in system.paginate(system.operator, "/projects/?", "projects"):
-            if entry["project"]["created_by"] in owners:
-                paths.append(f"/projects/{entry['project']['id']}")
-    paths += [f"/users/{account_id}" for account_id in account_ids]
-    for response in system.send_all([system.request_as(system.operator, f"DELETE {path}") for path in paths], 1):
+    projects = system.paginate(operator, "/projects/?", "projects") if owners else ()
+    project_ids = [entry["project"]["id"] for entry in projects if entry["project"]["created_by"] in owners]
+    routes = []
+    for project_id in project_ids:
+        routes += [f"POST /endpoints/{endpoint['id']}/delete-workflow" for endpoint in system.endpoints(project_id)]
+    routes += [f"DELETE /models/{model['id']}" for model in system.models()]
+    routes += [f"DELETE /proprietary/credentials/{one}" for one in system.provider_credential_ids]
+    routes += [f"DELETE /projects/{project_id}?remove_credential=true" for project_id in project_ids]
+    routes += [f"DELETE /users/{account_id}" for account_id in account_ids]
+    for response in system.send_all([system.request_as(operator, route) for route in routes], 1):
         expect(response, has_http_status(200), "Some of the scenario's test data could not be removed")
 
 

@@ -69,6 +69,7 @@ class Platform(OnPostgresAndRedis):
         self.scenario_started_at = time.monotonic()
         self.people: list[Person] = []  # everyone who has signed up; the first is "the customer"
         self.account_ids: set[str] = set()  # kept for the clean-up, because the API does not list deleted accounts
+        self.provider_credential_ids: list[str] = []  # kept for the clean-up
         self.targets: list[TargetCluster] = []
         self.submitted_workflows: list[Workflow] = []  # all submitted workflows, the oldest first
         self.current_workflows: Sequence[Workflow] = ()  # what steps call "the workflow"
@@ -95,6 +96,8 @@ class Platform(OnPostgresAndRedis):
         if self.own.refusal_codes:
             return reason
         alternatives = [replace(alternative, json_fields={}) for alternative in reason.alternatives]
+        if reason.status == 503:  # the published platform reports a service that is down with a 400
+            alternatives.append(RejectionReason(reason.text, 400, {}))
         return replace(reason, json_fields={}, alternatives=alternatives)
 
     @cached_property
@@ -203,7 +206,13 @@ class Platform(OnPostgresAndRedis):
         The result has the fields `id`, `key` and `project_id`.
         """
         body = {"name": self.unique_name(), "project_id": self.project_id_of(person)}
-        return dict(self.call_as(person, "POST /credentials/", body).json_field("result"))
+        return self.create_credential(person, "POST /credentials/", body)
+
+    def create_credential(self, person: Person, route: str, body: Mapping[str, Any]) -> Mapping[str, Any]:
+        """Create an API key or a provider's credential, and return its fields. Raise Broken if that fails."""
+        response = self.send(self.request_as(person, route, body))
+        expect(response, has_http_status(200, 201), "A valid request to the platform failed")
+        return dict(response.json_field("result"))
 
     # HTTP
 
@@ -247,6 +256,17 @@ class Platform(OnPostgresAndRedis):
         users = self.paginate(self.operator, f"/users/?email={self.name_prefix}&search=true&", "users")
         return [user for user in users if self.name_prefix in user["email"].lower() and user["status"] != "deleted"]
 
+    def models(self) -> list[Mapping[str, Any]]:
+        """Return the models that the scenario has added to the catalogue, as the API lists them."""
+        entries = self.paginate(
+            self.operator, f"/models/?table_source=model&name={self.name_prefix}&search=true&", "models"
+        )
+        return [entry["model"] for entry in entries if self.name_prefix in entry["model"]["name"]]
+
+    def endpoints(self, project_id: str) -> list[Mapping[str, Any]]:
+        """Return the deployed models of a project, as the API lists them."""
+        return list(self.paginate(self.operator, f"/endpoints/?project_id={project_id}&", "endpoints"))
+
     def send_to_every_pod(self, workload: str, requests: Sequence[HttpRequest]) -> list[HttpResponse]:
         """Send each request directly to each ready pod of a workload. Raise Unknown if no pod is ready."""
         if not (pods := self.parts.ready_pods(workload)):
@@ -274,8 +294,12 @@ class Platform(OnPostgresAndRedis):
     # Stores
 
     def rows(self, statement: str, *values: Any, database: str = APPLICATION_DB) -> list[Row]:
-        """Run an SQL query on the primary with the profile's read-only account, and return the rows."""
+        """Return the rows of an SQL query that needs the example's tables or columns."""
         require_capabilities(self.profile, "platform_tables")
+        return self.published_rows(statement, *values, database=database)
+
+    def published_rows(self, statement: str, *values: Any, database: str = APPLICATION_DB) -> list[Row]:
+        """Return the rows of an SQL query that the published platform's database can run too."""
         reader = stores.sql_client(self, *self._reader_login, database)
         return reader.ask(self.database.primary_address, statement, values)
 

@@ -35,6 +35,7 @@ _ALL_REASONS = (
     _reason("the item is still in use", in_use=400),
     _reason("the model was already removed", being_deleted=400, not_found=404),
     _reason("the workflow can no longer be cancelled", not_cancellable=400),
+    _reason("the workflow has ended", workflow_ended=400),
     _reason("the cluster has too little room", cluster_not_suggested=400),
     _reason("there is no such model", model_not_found=404),
     _reason("the key is not valid", invalid_key=401),

@@ -44,7 +44,8 @@ class WorkflowState:
     def from_response(cls, response: HttpResponse) -> WorkflowState:
         """Parse any API response that describes a workflow."""
         details = response.json_field("workflow_steps") or {}
-        events: Any = next((value for name, value in details.items() if name.endswith("_events")), {})
+        # The published platform lists every kind of events, with null for those of other workflows.
+        events: Any = next((value for name, value in details.items() if name.endswith("_events") and value), {})
         started = {step["id"]: step["payload"]["content"] for step in events.get("steps", ()) if step["payload"]}
         statuses = {name: str(content["status"]) for name, content in started.items()}
         messages = {name: str(content["message"]) for name, content in started.items()}

@@ -6,7 +6,6 @@ from collections.abc import Callable, Collection
 
 from holdfast_examples.bud_stack.binding.checks import ProblemCheck
 from holdfast_examples.bud_stack.binding.platform import Platform
-from holdfast_examples.common.binding.capabilities import require_capabilities
 
 # Leaves out secrets, and the columns that change by themselves.
 _SNAPSHOT_SQL = """
@@ -28,6 +27,7 @@ UNION ALL SELECT 'workflow ' || (id, status, current_step, reason, triggered_at,
   FROM workflow WHERE id = ANY(%s::uuid[])
 """
 _ACCOUNT_FIELDS = ("id", "email", "name", "role", "user_type", "status")
+_WORKFLOW_FIELDS = ("workflow_id", "status", "current_step", "reason", "workflow_steps.name")
 
 
 def _full_snapshot(system: Platform, workflows: Collection[str]) -> set[str]:
@@ -44,40 +44,25 @@ def _full_snapshot(system: Platform, workflows: Collection[str]) -> set[str]:
 
 
 def watch(system: Platform) -> ProblemCheck:
-    """Take a snapshot of the scenario's data, and return a function that describes what has changed since.
-
-    Without `own.platform_tables`, calling that function skips the scenario.
-    """
-    if not system.own.platform_tables:
-        return lambda: _skip_without_tables(system)
+    """Take a snapshot of the scenario's data, and return a function that describes what has changed since."""
+    take_snapshot = _full_snapshot if system.own.platform_tables else _api_snapshot
     workflows = set(system.workflow_ids)
-    return _track_changes(lambda: _full_snapshot(system, workflows))
+    return _track_changes(lambda: take_snapshot(system, workflows))
 
 
-def watch_accounts(system: Platform) -> ProblemCheck:
-    """Return a function that describes later changes, for requests that can only affect accounts and projects.
-
-    The API lists these, so it also works without `own.platform_tables`.
-    """
-    return watch(system) if system.own.platform_tables else _track_changes(lambda: _api_snapshot(system))
-
-
-def _api_snapshot(system: Platform) -> set[str]:
-    """Return one line of text for each of the scenario's accounts and the customer's projects, as the API
-    lists them.
-    """
+def _api_snapshot(system: Platform, workflows: Collection[str]) -> set[str]:
+    """Return a line of text for each of the scenario's accounts, models and workflows, and the customer's projects."""
     projects = system.paginate(system.customer, "/projects/?", "projects") if system.people else ()
-    lines = set()
+    lines = {f"project {entry['project']['name']}" for entry in projects}
+    lines.update(f"model {model['name']} {model['uri']}" for model in system.models())
     for account in system.accounts():
         values = [account.get(name) for name in _ACCOUNT_FIELDS]
         lines.add(f"account {values}")
-    return lines | {f"project {entry['project']['name']}" for entry in projects}
-
-
-def _skip_without_tables(system: Platform) -> list[str]:
-    """Raise Skipped, because changes cannot be detected without `own.platform_tables`."""
-    require_capabilities(system.profile, "platform_tables")
-    return []
+    for workflow_id in workflows:
+        response = system.call_as(system.operator, f"GET /workflows/{workflow_id}")
+        values = [response.json_field(name) for name in _WORKFLOW_FIELDS]
+        lines.add(f"workflow {values}")
+    return lines
 
 
 def _track_changes(take_snapshot: Callable[[], set[str]]) -> ProblemCheck:

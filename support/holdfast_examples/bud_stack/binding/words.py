@@ -64,7 +64,7 @@ WORDS: Mapping[str, Mapping[str, object] | Iterable[str]] = {
         "deletes the account of the customer": sessions.delete_account,
         "chooses the cluster for one user more than it has room for": suggestions.exceed_capacity,
     },
-    "Order": {**orders.MODELS, **orders.CLUSTERS_AND_CLOUD_MODELS},
+    "Order": orders.FORMS,
     "Proviso": checks.CONDITIONS,
     "Milestone": progress.MILESTONES,
     "Cause": progress.CAUSES,

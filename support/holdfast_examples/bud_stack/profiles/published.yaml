@@ -2,15 +2,21 @@
 # What runs and what is skipped: the example's README.md. Switch on each key of `own` that your platform has.
 promises: [bud-stack]
 cluster: {namespace: bud-e2e}
-workloads:   # add `health`, the path of the readiness probe, where there is one
-  application: {deployment: budapp, container: service, service: budapp, port: 9082}
+workloads:   # leave out the services that you have not deployed
+  application: {deployment: budapp, container: service, service: budapp, port: 9082, health: /health}
   gateway: {deployment: budgateway, service: budgateway, port: 3000, health: /health}
-  cluster service: {deployment: budcluster, container: service, service: budcluster, port: 3003}
+  cluster service: {deployment: budcluster, container: service, service: budcluster, port: 3003, health: /health}
+  simulator: {deployment: budsim, service: budsim, port: 3002, health: /health}
+  model service: {deployment: budmodel, service: budmodel, port: 3004, health: /health}
+  usage service: {deployment: budmetrics, service: budmetrics, port: 3005, health: /health}
 postgres:
   database:
     statefulset: postgresql
     service: postgresql
     account: {secret: bud-postgres/READER_PASSWORD, user: acceptance_reader, database: budapp}
+    tables: {project: "", credential: project, workflow: "", model: "", cluster: "", endpoint: project}
+redis:
+  cache: {statefulset: redis, service: redis, password: bud-redis/REDIS_PASSWORD}
 web:
   platform: {url: "http://budapp:9082", workloads: [application]}
 own:

@@ -26,3 +26,10 @@
   must_fail: []
   steps: [{settings: {EXTRA_FIELDS: "on", LOG_LEVEL: DEBUG}}]
   restart: [Deployment/budmodel, Deployment/budsim, Deployment/budmetrics, Deployment/budcluster, Deployment/budgateway, Deployment/budapp]
+- id: BS-H-05
+  kind: live
+  change: "DOCUMENTED_ONLY: errors have the published format and statuses, and the profile has none of the extras"
+  must_fail: []
+  profile: support/holdfast_examples/bud_stack/profiles/published.yaml
+  steps: [{settings: {DOCUMENTED_ONLY: "true"}}]
+  restart: [Deployment/budgateway, Deployment/budapp]

@@ -140,6 +140,13 @@ def _with_model_status(status: str) -> FakePlatform:
     return FakePlatform({"GET": [json_response({"result": {"status": status, "reason": "gone"}})]}, current=[COMPLETED])
 
 
+def _after_failed_step(*later_steps: str) -> FakePlatform:
+    """Return a fake platform with no clusters, whose cluster workflow has a failed step and then these."""
+    state = fakes.workflow_state(1, "failed", "FAILED", *later_steps, reason="not reachable")
+    workflow = fakes.make_workflow(state, kind=forms.CLUSTER)
+    return FakePlatform({"GET /clusters": [json_response({"clusters": []})]}, current=[workflow])
+
+
 def _burst(last: HttpResponse) -> rate_limits.RequestBurst:
     """Return a burst of two requests against a limit of one, with this last response."""
     return rate_limits.RequestBurst([_OK, last], Rate(attempts=1, seconds=10))
@@ -217,6 +224,9 @@ _CUSTOMER_CONTROLS = {
 _WORKFLOW_CONTROLS = {
     "completion of the work": _platform_control(_with_workflow, COMPLETED, DAMAGED),
     "failure of the work": _platform_control(_with_workflow, DAMAGED, COMPLETED),
+    "failed step": _platform_control(_with_workflow, DAMAGED, COMPLETED),
+    "workflow after a failed step": _platform_control(lambda steps: _after_failed_step(*steps), [], ["STARTED"]),
+    "agreement on deployments": _platform_control(lambda routes: fakes.with_cloud_deployment(routes=routes), 1, 0),
     "order of the steps": _platform_control(_with_workflow, COMPLETED, BACKWARDS),
     "offer before the end": _platform_control(_with_workflow, COMPLETED, BACKWARDS),
     "witness of the work": _platform_control(

@@ -76,7 +76,7 @@ class FakePlatform(BudStack):
             responses.append(queue.pop(0) if len(queue) > 1 else queue[0])
         return responses
 
-    def rows(self, statement: str, *values: Any, database: str = "") -> list[Row]:
+    def published_rows(self, statement: str, *values: Any, database: str = "") -> list[Row]:
         return next((list(rows) for fragment, rows in self._tables.items() if fragment in statement), [])
 
     def run_redis(self, *commands: Sequence[str]) -> list[Any]:
@@ -153,3 +153,19 @@ RECORD |= {"input_tokens": 3, "output_tokens": 2, "total_tokens": 5}
 def usage(*records: Mapping[str, Any], counted: int = 1, inference: Inference | None = None) -> list[Usage]:
     """Return the usage of a model that got one inference request, with these usage records."""
     return [Usage(COMPLETED, [inference or make_inference()], 0, 0, records, counted)]
+
+
+def with_cloud_deployment(
+    *,
+    listed: Sequence[str] = ("running",),
+    stored: Sequence[str] = ("running",),
+    routes: int = 1,
+    removed: bool = False,
+) -> FakePlatform:
+    """Return a platform that has deployed a cloud model, and lists and stores it once with each of these statuses."""
+    workflow = make_workflow(DONE, kind=forms.CLOUD_DEPLOYMENT, inputs={"project_id": "p1", "model_id": "m1"})
+    workflow.removed = removed
+    entries = [{"name": workflow.name, "status": status, "model": {"id": "m1"}} for status in listed]
+    rows = [{"id": index, "status": status, "model_id": "m1"} for index, status in enumerate(stored)]
+    responses = {"GET /endpoints": [json_response({"endpoints": entries})]}
+    return FakePlatform(responses, {"endpoint": rows}, ["{}"] * routes, current=[workflow])

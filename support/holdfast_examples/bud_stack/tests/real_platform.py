@@ -50,7 +50,7 @@ class Platform:
 
     def __init__(self, folder: Path, logs: Path, exit_stack: ExitStack, *, sidecars: bool = True) -> None:
         assert shutil.which("redis-server"), "Redis is missing: apt-get install redis-server"
-        self._logs, self._exit_stack, self._redis_port = logs, exit_stack, free_port()
+        self._logs, self._exit_stack, self.redis_port = logs, exit_stack, free_port()
         passwords = {f"{role.upper()}_PASSWORD": PASSWORD for role in (*OWNERS, "reader", "fault")}
         self.database = Postgres(folder, HOME / "manifests" / "databases.sql", passwords)
         exit_stack.callback(self.database.stop)
@@ -65,7 +65,7 @@ class Platform:
             **dict.fromkeys(("LISTEN", "POSTGRES_HOST", "REDIS_HOST"), LOOPBACK_IP),
             "PYTHONPATH": f"{image['PYTHONPATH']}:{HOME / 'app'}",
             "POSTGRES_PORT": str(self.database.port),
-            "REDIS_PORT": str(self._redis_port),
+            "REDIS_PORT": str(self.redis_port),
             "JWT_PRIVATE_KEY": _private_key(),
             "FERNET_KEY": Fernet.generate_key().decode(),
             "RECONCILE_S": "0.5",  # shorter than in the manifests, to speed up the tests
@@ -95,13 +95,13 @@ class Platform:
         environment = {"PATH": os.environ["PATH"], "REDIS_FOLDER": str(self._logs), "REDIS_PASSWORD": PASSWORD}
         script = ["bash", str(COMMON / "images" / "redis" / "redis-alone.sh"), "--bind", LOOPBACK_IP, "--save", ""]
         self.cache = subprocess.Popen(
-            [*script, "--port", str(self._redis_port)], env=environment, stdout=subprocess.DEVNULL
+            [*script, "--port", str(self.redis_port)], env=environment, stdout=subprocess.DEVNULL
         )
         self._exit_stack.callback(self.cache.kill)
 
     def run_redis(self, *command: str) -> Any:
         """Run a Redis command, and return its reply. A hash is returned as a dict."""
-        client = ["redis-cli", "-h", LOOPBACK_IP, "-p", str(self._redis_port), "-e", "--json", *command]
+        client = ["redis-cli", "-h", LOOPBACK_IP, "-p", str(self.redis_port), "-e", "--json", *command]
         environment = {"PATH": os.environ["PATH"], "REDISCLI_AUTH": PASSWORD}
         return json.loads(subprocess.run(client, env=environment, check=True, capture_output=True).stdout)
 

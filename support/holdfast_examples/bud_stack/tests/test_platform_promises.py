@@ -21,7 +21,7 @@ from holdfast_examples.bud_stack.binding.accounts import rate_limits, secrecy
 from holdfast_examples.bud_stack.binding.questions import usage
 from holdfast_examples.bud_stack.binding.records import Workflow, WorkflowState
 from holdfast_examples.bud_stack.binding.settings import Dapr, Rate
-from holdfast_examples.bud_stack.binding.work import disruptions, forms, progress, verification
+from holdfast_examples.bud_stack.binding.work import cloud_deployments, disruptions, forms, progress, verification
 from holdfast_examples.bud_stack.tests import fake_platform as fakes
 from holdfast_examples.bud_stack.tests.fake_platform import (
     ANNA,
@@ -175,6 +175,37 @@ def test_model_that_is_missing_or_duplicated_in_the_cluster_is_reported() -> Non
     assert disagreements(labelled) == []
     assert "0 times in the cluster" in disagreements([])[0]
     assert "2 times in the cluster" in disagreements(labelled * 2)[0]
+
+
+@pytest.mark.parametrize(
+    ("state", "expected"),
+    [
+        ({}, []),
+        ({"listed": [], "stored": ["deleted"], "routes": 0, "removed": True}, []),
+        ({"listed": []}, ["the application has hf-1-model 0 times instead of 1"]),
+        ({"stored": ["running", "running"]}, ["the database has hf-1-model 2 times instead of 1"]),
+        ({"listed": ["pending"]}, ["the application has hf-1-model as pending, with the model m1"]),
+        ({"listed": [], "stored": ["deleted"], "removed": True}, ["the gateway has hf-1-model 1 times instead of 0"]),
+    ],
+)
+def test_each_part_must_have_exactly_the_deployed_cloud_models(state: dict[str, Any], expected: list[str]) -> None:
+    assert cloud_deployments.disagreements(fakes.with_cloud_deployment(**state)) == expected
+
+
+def test_cluster_must_not_be_listed_after_its_workflow_has_failed() -> None:
+    workflow = make_workflow(workflow_state(1, "failed", "FAILED"), kind=forms.CLUSTER)
+    system = FakePlatform({"GET": [json_response({"clusters": [{"name": workflow.name}]})]}, current=[workflow])
+    assert progress.check_stopped(system) == ["hf-1-model is in the list of clusters"]
+
+
+def test_progress_is_found_among_the_empty_events_of_other_workflows() -> None:
+    steps = [
+        {"id": "first", "payload": {"content": {"status": "FAILED", "message": "No."}}},
+        {"id": "b", "payload": {}},
+    ]
+    details = {"bud_simulator_events": None, "create_cluster_events": {"steps": steps}}
+    state = WorkflowState.from_response(json_response({"status": "in_progress", "workflow_steps": details}))
+    assert (state.steps, state.step_messages) == ({"first": "FAILED"}, {"first": "No."})
 
 
 def test_only_a_step_that_was_finished_counts_as_repeated() -> None:

@@ -352,3 +352,30 @@ Feature: Sentences about the platform for models can fail
       | state  |
       | well   |
       | broken |
+
+  Scenario Outline: The failed step
+    Given a shop whose "failed step" is "<state>"
+    Then a step of the workflow is shown as failed within 60 seconds, with a message
+
+    Examples:
+      | state  |
+      | well   |
+      | broken |
+
+  Scenario Outline: The workflow after a failed step
+    Given a shop whose "workflow after a failed step" is "<state>"
+    Then the workflow goes no further, and the cluster is not listed
+
+    Examples:
+      | state  |
+      | well   |
+      | broken |
+
+  Scenario Outline: The agreement on deployments
+    Given a shop whose "agreement on deployments" is "<state>"
+    Then application, database and gateway agree within 10 seconds which deployments run
+
+    Examples:
+      | state  |
+      | well   |
+      | broken |

@@ -70,6 +70,7 @@ class PlatformSettings(ServerSettings):
     upstream_timeout_s: float
     internal_token_required: bool
     log_bodies: bool
+    documented_only: bool = False  # report errors as the published platform does, without the example's codes
 
 
 class ServiceCallSettings(PlatformSettings):

@@ -11,7 +11,7 @@ from ref_common.errors import ServiceError
 from ref_common.web import Service
 from starlette.applications import Starlette
 from starlette.requests import Request
-from starlette.responses import Response
+from starlette.responses import JSONResponse, Response
 from starlette.routing import Route
 from starlette.types import ASGIApp, Message, Receive, Scope, Send
 
@@ -96,9 +96,24 @@ class ServiceClient:
         raise Away(service, arrived=response.status_code != httpx.codes.SERVICE_UNAVAILABLE)
 
 
+async def _health(_request: Request) -> Response:
+    """Report that the service is running."""
+    return JSONResponse({"object": "info", "message": "ok"})
+
+
+async def _published_error(_request: Request, error: Any) -> Response:
+    """Return a ServiceError in the published platform's format. There, a service that is down gives a 400."""
+    status = 400 if isinstance(error, Away) else error.status
+    body = {"object": "error", "code": status, "message": error.message, "param": error.details}
+    return JSONResponse(body, status, error.headers)
+
+
 def serve(service: Service, settings: PlatformSettings, app: Starlette) -> None:
-    """Serve the application until SIGTERM."""
+    """Serve the application until SIGTERM. It gets a page /health, unless it has its own."""
+    app.add_route("/health", _health)
     wrapped = service.wrap(app)
+    if settings.documented_only and settings.service_name not in SERVICE_NAMES:
+        app.add_exception_handler(ServiceError, _published_error)
     service.run((_with_body_logging(wrapped) if settings.log_bodies else wrapped, settings.port), host=settings.listen)
 
 

@@ -100,7 +100,7 @@ def try_foreign_access(system: Platform) -> None:
 
 def _try_admin_functions(system: Platform, person: Person, earlier_attempts: Sequence[InvalidRequest] = ()) -> None:
     """Have this person log in again, and try to list the users, add a cluster and delete a model."""
-    (model,) = orders.submit_and_wait(system, [forms.fill_cloud_model_form(system)])
+    model = orders.add_cloud_model(system)
     person.access_token = ""
 
     def admin_requests(caller: Person) -> list[HttpRequest]:
@@ -108,7 +108,7 @@ def _try_admin_functions(system: Platform, person: Person, earlier_attempts: Seq
         return [
             system.request_as(caller, "GET /users/"),
             add_cluster,
-            system.request_as(caller, f"DELETE /models/{model.outputs['model_id']}"),
+            system.request_as(caller, f"DELETE /models/{model['id']}"),
         ]
 
     changes = stored.watch(system)

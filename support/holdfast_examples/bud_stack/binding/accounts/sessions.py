@@ -110,7 +110,7 @@ def _send_invalid_tokens(
     """Send requests with each invalid token in the step's table. `token_kind` is "access_token" or "refresh_token"."""
     system = platform_of(world)
     genuine = system.log_in(system.customer)[token_kind]
-    changes = stored.watch_accounts(system)
+    changes = stored.watch(system)
     attempts = []
     for name in read_mistakes(table, _INVALID_TOKENS):
         invalid_token = _INVALID_TOKENS[name](system, genuine)

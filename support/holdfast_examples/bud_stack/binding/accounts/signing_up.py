@@ -28,8 +28,8 @@ from holdfast_examples.common.binding.rows import differences
 
 SIGN_UP = "/auth/register"
 _CONCURRENT_SIGN_UPS = 10
-_ACCOUNT_SQL = """SELECT *, (SELECT count(*) FROM project JOIN project_user ON project_id = project.id
-  WHERE created_by = account.id AND user_id = account.id) AS projects FROM account WHERE lower(email) = %s"""
+_ACCOUNT_SQL = """SELECT *, (SELECT count(*) FROM project JOIN project_user_association ON project_id = project.id
+  WHERE created_by = "user".id AND user_id = "user".id) AS projects FROM "user" WHERE lower(email) = %s"""
 # Table cell -> the invalid field and its value. None leaves the field out.
 _MISTAKES: Mapping[str, tuple[str, str | None]] = {
     "an address without an at sign": ("email", "{}.example.com"),
@@ -70,11 +70,11 @@ class ConfirmedAccount:
 
     def beside_stored(self, world: World) -> Comparison:
         """Compare the account with the database: it must have one row, one project and a hashed password."""
-        rows = platform_of(world).rows(_ACCOUNT_SQL, self.person.email)
+        rows = platform_of(world).published_rows(_ACCOUNT_SQL, self.person.email)
         if len(rows) != 1:
             return Comparison("the account", [f"it is stored {len(rows)} times"])
         problems = differences({**self.expected_fields, "projects": 1}, rows[0], [*self.expected_fields, "projects"])
-        is_hashed = str(rows[0]["password_hash"]).startswith("$") and self.person.password not in str(rows[0])
+        is_hashed = str(rows[0]["password"]).startswith("$") and self.person.password not in str(rows[0])
         if not is_hashed:
             problems.append("its password is not hashed")
         return Comparison("the account", problems)
@@ -94,7 +94,7 @@ def sign_up(system: Platform) -> None:
 def _sign_up_again(system: Platform) -> None:
     """Try to sign up again with the customer's email address, both as it is and in upper case."""
     customer = system.customer
-    changes = stored.watch_accounts(system)
+    changes = stored.watch(system)
     emails = (customer.email, customer.email.upper())
     forms = [replace(customer, email=email, password=new_password()).form for email in emails]
     responses = system.send_all([system.rate_limited_request(SIGN_UP, form) for form in forms], 1)
@@ -131,7 +131,7 @@ def send_invalid_sign_ups(world: World, table: Any) -> InvalidRequests:
         else:
             form[field] = template.format(system.unique_name())
         forms[name] = form
-    account_changes = stored.watch_accounts(system)
+    account_changes = stored.watch(system)
     responses = system.send_all([system.rate_limited_request(SIGN_UP, form) for form in forms.values()], 1)
 
     def find_side_effects() -> list[str]:
@@ -161,7 +161,7 @@ def check_login(system: Platform, account: ConfirmedAccount) -> list[str]:
     """Log in, and return the problems. The account must show the right user profile and exactly one project."""
     login = system.send(system.login_request(account.person))
     if problems := describe_failures([login]):
-        if system.own.platform_tables and not system.rows(_ACCOUNT_SQL, account.person.email):
+        if not system.published_rows(_ACCOUNT_SQL, account.person.email):
             return ["the platform reported success before it had stored anything", *problems]
         return problems
 

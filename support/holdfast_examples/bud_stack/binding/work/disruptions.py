@@ -24,7 +24,7 @@ from holdfast_examples.bud_stack.binding.platform import (
 )
 from holdfast_examples.bud_stack.binding.questions import inference_requests
 from holdfast_examples.bud_stack.binding.work import forms, orders, progress
-from holdfast_examples.bud_stack.binding.work.forms import CLOUD
+from holdfast_examples.bud_stack.binding.work.forms import CLOUD, MODEL
 from holdfast_examples.common.binding import shared_faults
 from holdfast_examples.common.binding.capabilities import require_capabilities
 
@@ -254,19 +254,22 @@ def retry_form(system: Platform) -> list[str]:
     progress.poll_once(system, [workflow])
     if workflow.kind == CLOUD:
         workflow = forms.fill_cloud_model_form(system)
-    elif problems := describe_failures(
-        [system.send(forms.cluster_choice_request(system, workflow, workflow.inputs["cluster_id"]))]
-    ):
-        return problems
+    elif workflow.kind == MODEL:
+        choice = forms.cluster_choice_request(system, workflow, workflow.inputs["cluster_id"])
+        if problems := describe_failures([system.send(choice)]):
+            return problems
     return describe_failures(forms.submit(system, [workflow]))
 
 
 def assert_retry_succeeds(world: World, limit: float) -> None:
-    """Raise Broken unless a retried form is accepted within `limit` seconds after the fault, and its workflow
-    completes.
+    """Raise Broken unless a retried form is accepted within `limit` seconds after the fault.
+
+    If the form adds or deploys a model, its workflow must complete too.
     """
     system = platform_of(world)
     ScenarioFaults(world).wait_for_end()
     reason = f"The operator could not continue within {limit:g} s after the failure ended"
     world.eventually(lambda _: retry_form(system), has_no_problems("the submitted form is accepted"), limit, reason)
-    progress.wait_for_completion(system, progress.current_workflows(system))
+    (workflow,) = progress.current_workflows(system)
+    if workflow.kind in (CLOUD, MODEL):
+        progress.wait_for_completion(system, [workflow])

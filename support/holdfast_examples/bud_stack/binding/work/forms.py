@@ -10,17 +10,20 @@ from typing import Any
 
 from hamcrest import has_length
 
-from holdfast import Deadline, HttpRequest, HttpResponse
-from holdfast_examples.bud_stack.binding.platform import Platform
+from holdfast import Deadline, HttpRequest, HttpResponse, Skipped
+from holdfast_examples.bud_stack.binding.platform import Platform, new_password
 from holdfast_examples.bud_stack.binding.records import Person, Workflow
 from holdfast_examples.bud_stack.binding.work.targets import TargetCluster
 from holdfast_examples.common.binding.capabilities import require_capabilities
 
 CLOUD, CLUSTER, MODEL, REMOVAL = "cloud_model_onboarding", "cluster_onboarding", "model_deployment", "endpoint_deletion"
+# Two uses of the deployment form that need no cluster. The second ends with the step that calls the simulator.
+CLOUD_DEPLOYMENT, SIMULATION = "cloud_deployment", "simulation"
 CANCEL_ROUTES = {CLUSTER: "POST /clusters/cancel-onboarding", MODEL: "POST /models/cancel-deployment"}
 DEPLOY_ROUTE, CLOUD_MODEL_ROUTE = "POST /models/deploy-workflow", "POST /models/cloud-model-workflow"
 DEFAULT_MODEL = "bud/echo-small"  # the default model
 TAGS = [{"name": "acceptance", "color": "#336699"}]  # for cloud models
+_PROVIDER = "openai"  # of cloud models; its credential is a single API key
 _STEP_COUNTS = {CLOUD: 6, CLUSTER: 3, MODEL: 6}
 _CATALOGUE_TIMEOUT_S = 15.0  # three rounds of syncing the catalogue from the model service
 
@@ -52,7 +55,6 @@ def step(workflow: Workflow, number: int, **fields: Any) -> dict[str, Any]:
 
 def start_cluster_form(system: Platform) -> Workflow:
     """Send the first step of the cluster form, which names the cluster, and return the new workflow."""
-    require_capabilities(system.profile, "platform_tables")
     workflow = Workflow(CLUSTER, system.unique_name())
     request = cluster_step(system, system.operator, first_step(CLUSTER, cluster_type="ON_PREM", name=workflow.name))
     workflow.id = system.send_or_fail(request).json_field("workflow_id")
@@ -67,32 +69,41 @@ def kubeconfig_request(
     return cluster_step(system, system.operator, fields, (filename, kubeconfig))
 
 
-def fill_cluster_form(system: Platform, target: TargetCluster, kubeconfig: str = "") -> Workflow:
+def fill_cluster_form(system: Platform, target: TargetCluster | None, kubeconfig: str = "") -> Workflow:
     """Fill in the form that adds a cluster, without submitting it.
 
-    The default kubeconfig is the cluster's valid one.
+    The default kubeconfig is the cluster's valid one. `target` is None if the kubeconfig leads to no cluster.
     """
     workflow = start_cluster_form(system)
-    system.send_or_fail(kubeconfig_request(system, workflow, kubeconfig or target.kubeconfig()))
     workflow.optional_target = target
+    system.send_or_fail(kubeconfig_request(system, workflow, kubeconfig or workflow.target.kubeconfig()))
     workflow.submit_request = cluster_step(
         system, system.operator, step(workflow, 3, name=workflow.name, trigger_workflow="true")
     )
     return workflow
 
 
+def _provider(system: Platform) -> Mapping[str, Any]:
+    """Return the provider of the scenario's cloud models. Raise Skipped if the platform does not offer it."""
+    for provider in system.paginate(system.operator, "/models/providers?", "providers"):
+        if provider["type"] == _PROVIDER:
+            return dict(provider)
+    raise Skipped(f"needs the cloud provider {_PROVIDER}, which /models/providers does not list")
+
+
 def fill_cloud_model_form(system: Platform, author: str = "ref", name: str = "") -> Workflow:
     """Fill in the form that adds a cloud model, without submitting it.
 
-    "ref" is the only author that the platform knows.
+    "ref" is the only author that the example knows. The published platform accepts any.
     """
-    require_capabilities(system.profile, "platform_tables", "example_models")
+    if author != "ref":
+        require_capabilities(system.profile, "example_models")
+    provider = _provider(system)
     workflow = Workflow(CLOUD, name or system.unique_name())
     operator = system.operator
     workflow.id = system.call_as(
         operator, CLOUD_MODEL_ROUTE, first_step(CLOUD, provider_type="cloud_model")
     ).json_field("workflow_id")
-    provider = next(system.paginate(operator, "/models/providers?", "providers"))
     system.call_as(operator, CLOUD_MODEL_ROUTE, step(workflow, 2, provider_id=provider["id"]))
     system.call_as(operator, CLOUD_MODEL_ROUTE, step(workflow, 3, cloud_model_id=None))
     workflow.inputs = {"name": workflow.name, "uri": f"{author}/{system.unique_name()}", "tags": TAGS}
@@ -119,8 +130,14 @@ def start_model_form(system: Platform, owner: Person, uri: str = DEFAULT_MODEL, 
 
     `by` is the person who sends it, by default the operator.
     """
-    chosen = {"model_id": model_id(system, uri), "project_id": system.project_id_of(owner)}
-    workflow = Workflow(MODEL, system.unique_name(), owner=owner, inputs={"uri": uri, **chosen})
+    return _start_deployment_form(system, MODEL, owner, {"id": model_id(system, uri), "uri": uri}, by)
+
+
+def _start_deployment_form(
+    system: Platform, kind: str, owner: Person, model: Mapping[str, Any], by: Person | None = None
+) -> Workflow:
+    chosen = {"model_id": model["id"], "project_id": system.project_id_of(owner)}
+    workflow = Workflow(kind, system.unique_name(), owner=owner, inputs={"uri": model["uri"], **chosen})
     workflow.id = system.call_as(by or system.operator, DEPLOY_ROUTE, first_step(MODEL, **chosen)).json_field(
         "workflow_id"
     )
@@ -170,6 +187,38 @@ def fill_model_form(
     system.send_or_fail(cluster_choice_request(system, workflow, cluster_id))
     workflow.submit_request = system.request_as(system.operator, DEPLOY_ROUTE, step(workflow, 6, trigger_workflow=True))
     return workflow
+
+
+def fill_cloud_deployment_forms(system: Platform, model: Mapping[str, Any], count: int) -> list[Workflow]:
+    """Fill in `count` forms that deploy a cloud model for the customer, without submitting them.
+
+    The provider's credential is made up, because no question is sent to the provider.
+    """
+    operator = system.operator
+    body = {"name": system.unique_name(), "type": _PROVIDER, "other_provider_creds": {"api_key": new_password()}}
+    credential_id = system.create_credential(operator, "POST /proprietary/credentials/", body)["id"]
+    system.provider_credential_ids.append(credential_id)
+    workflows = []
+    for _ in range(count):
+        workflow = _start_deployment_form(system, CLOUD_DEPLOYMENT, system.customer, model)
+        system.call_as(operator, DEPLOY_ROUTE, step(workflow, 2, credential_id=credential_id))
+        system.send_or_fail(settings_request(system, workflow))
+        workflow.submit_request = system.request_as(operator, DEPLOY_ROUTE, step(workflow, 4, trigger_workflow=True))
+        workflows.append(workflow)
+    return workflows
+
+
+def fill_simulation_form(system: Platform) -> Workflow:
+    """Fill in a deployment form up to the step that calls the simulator, for any model that needs a cluster.
+
+    Raise Skipped if the catalogue has no such model.
+    """
+    for entry in system.paginate(system.operator, "/models/?table_source=model&", "models"):
+        if entry["model"]["provider_type"] != "cloud_model":
+            workflow = _start_deployment_form(system, SIMULATION, system.customer, entry["model"])
+            workflow.submit_request = settings_request(system, workflow)
+            return workflow
+    raise Skipped("needs a model in the catalogue that is not a cloud model, because only those are simulated")
 
 
 def prepare_removal(system: Platform, deployment: Workflow) -> Workflow:

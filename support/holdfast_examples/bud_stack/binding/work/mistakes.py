@@ -124,6 +124,7 @@ def send_invalid_model_forms(world: World, table: Any) -> InvalidRequests:
 
 def send_invalid_cluster_forms(world: World, table: Any) -> InvalidRequests:
     """Start a cluster form, and send one invalid request for each mistake in the step's table."""
+    require_capabilities(world.installation.profile, "refusal_codes")
     system = platform_of(world)
     workflow = forms.start_cluster_form(system)
     return _send_invalid_steps(

@@ -12,7 +12,7 @@ from holdfast_examples.bud_stack.binding.checks import Race, RevokedAccess, desc
 from holdfast_examples.bud_stack.binding.platform import Platform
 from holdfast_examples.bud_stack.binding.questions import inference_requests
 from holdfast_examples.bud_stack.binding.records import Person, Workflow
-from holdfast_examples.bud_stack.binding.work import forms, orders, progress, verification
+from holdfast_examples.bud_stack.binding.work import cloud_deployments, forms, orders, progress, verification
 from holdfast_examples.common.binding.rejections import InvalidRequest, InvalidRequests, RequestBatch
 
 PlatformAction = Callable[[Platform], object]
@@ -43,6 +43,16 @@ def _select_cluster_again(system: Platform) -> None:
     response = system.send(forms.cluster_choice_request(system, workflow, workflow.inputs["cluster_id"]))
     attempt = InvalidRequest("the choice of cluster", response, FAILURE_SWALLOWED)
     record_invalid_requests(system.world, "Choosing the cluster", [attempt], changes)
+
+
+def _repeat_last_step(system: Platform) -> None:
+    """Send the last step of the finished cloud model form again, with a name and a URI that are still free."""
+    (workflow,) = progress.current_workflows(system)
+    body = workflow.submit_request.body | {"name": system.unique_name(), "uri": f"ref/{system.unique_name()}"}
+    changes = stored.watch(system)
+    response = system.send(replace(workflow.submit_request, body=body))
+    attempt = InvalidRequest("the repeated step", response, "something finished or still in use was changed")
+    record_invalid_requests(system.world, "Continuing a finished workflow", [attempt], changes)
 
 
 def cancel(system: Platform, person: Person | None = None) -> None:
@@ -151,7 +161,9 @@ ACTIONS: Mapping[str, PlatformAction] = {
     "submits the form": partial(_submit_current_forms, 1),
     "submits the form twice": partial(_submit_current_forms, 2),
     "chooses the cluster again": _select_cluster_again,
+    "submits the form again with another name": _repeat_last_step,
     "cancels the workflow": cancel,
+    "removes the first of these deployments": cloud_deployments.remove_first,
     "removes the model": _remove_model,
     "removes the model again": _remove_model_again,
     "tries to remove the model's cluster, project and entry in the catalogue": _remove_resources_in_use,

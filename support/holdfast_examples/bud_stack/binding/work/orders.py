@@ -4,8 +4,11 @@ from __future__ import annotations
 
 import secrets
 from collections.abc import Callable, Mapping, Sequence
+from typing import Any
 
-from holdfast import Unknown
+from hamcrest import has_length
+
+from holdfast import Unknown, expect
 from holdfast_examples.bud_stack.binding.platform import Platform
 from holdfast_examples.bud_stack.binding.records import Workflow
 from holdfast_examples.bud_stack.binding.work import forms, progress, targets
@@ -101,6 +104,25 @@ def _fill_restricted_cluster_form(system: Platform) -> Sequence[Workflow]:
     return [forms.fill_cluster_form(system, targets.create_cluster(system, verbs=["get", "list", "create", "patch"]))]
 
 
+def _fill_unreachable_cluster_form(system: Platform) -> Sequence[Workflow]:
+    """Fill in the form for a cluster that does not exist."""
+    kubeconfig = targets.render_kubeconfig(_UNREACHABLE_SERVER, "models", "", secrets.token_hex(16))
+    return [forms.fill_cluster_form(system, None, kubeconfig)]
+
+
+def add_cloud_model(system: Platform) -> Mapping[str, Any]:
+    """Add a cloud model, and return its entry in the catalogue. Raise Broken if it is not listed there."""
+    (onboarding,) = submit_and_wait(system, [forms.fill_cloud_model_form(system)])
+    models = [model for model in system.models() if model["name"] == onboarding.name]
+    expect(models, has_length(1), "The catalogue must list a new cloud model exactly once")
+    return models[0]
+
+
+def _cloud_deployment_forms(count: int) -> FormFiller:
+    """Return a function that adds a cloud model, and fills in `count` forms that deploy it."""
+    return lambda system: forms.fill_cloud_deployment_forms(system, add_cloud_model(system), count)
+
+
 MODELS: Mapping[str, FormFiller] = {
     "a model": _model_forms(),
     "a model for eight users": _model_forms(users=[8]),  # each pod serves four
@@ -112,13 +134,21 @@ MODELS: Mapping[str, FormFiller] = {
     "a model that only answers with errors": _model_forms("bud/echo-mute"),
     "five models at the same moment": _model_forms(users=[1] * 5),
     "a slow model twice, for one user and for two users": _model_forms(SLOW, [1, 2]),
+    "a provider's model": _cloud_deployment_forms(1),
+    "a provider's model twice": _cloud_deployment_forms(2),
+    "a provider's model five times at the same moment": _cloud_deployment_forms(5),
 }
 CLUSTERS_AND_CLOUD_MODELS: Mapping[str, FormFiller] = {
     "a cloud model": lambda system: [forms.fill_cloud_model_form(system)],
     "a cloud model of unknown origin": lambda system: [forms.fill_cloud_model_form(system, "nobody")],
     "a cluster": _cluster_form(),
-    "a cluster that cannot be reached": _cluster_form(lambda target: target.kubeconfig(server=_UNREACHABLE_SERVER)),
+    "a cluster that cannot be reached": _fill_unreachable_cluster_form,
     "a cluster with a wrong credential": _cluster_form(lambda target: target.kubeconfig(token=secrets.token_hex(16))),
     "a cluster that grants too few permissions": _fill_restricted_cluster_form,
     "a cluster for the second time": lambda system: [forms.fill_cluster_form(system, ensure_cluster(system).target)],
+}
+FORMS: Mapping[str, FormFiller] = {
+    **MODELS,
+    **CLUSTERS_AND_CLOUD_MODELS,
+    "a simulation": lambda system: [forms.fill_simulation_form(system)],
 }

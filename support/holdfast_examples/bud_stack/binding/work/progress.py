@@ -2,12 +2,19 @@
 
 from __future__ import annotations
 
+import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from itertools import pairwise
 
 from holdfast import ComplaintMatcher, Deadline, Unknown, World, expect, format_value, without_complaints
-from holdfast_examples.bud_stack.binding.checks import describe_failures, fast_polling, has_no_problems, seconds_left
+from holdfast_examples.bud_stack.binding.checks import (
+    describe_failures,
+    fast_polling,
+    has_no_problems,
+    seconds_left,
+    sleep_until,
+)
 from holdfast_examples.bud_stack.binding.platform import GATEWAY, Platform, bearer_request, platform_of
 from holdfast_examples.bud_stack.binding.records import Workflow, WorkflowState
 from holdfast_examples.bud_stack.binding.work.forms import CLUSTER, MODEL
@@ -31,6 +38,7 @@ STEPS = {
 IN_PROGRESS, WORKFLOW_COMPLETED, WORKFLOW_FAILED = "in_progress", "completed", "failed"  # of a workflow
 COMPLETED, FAILED, TERMINATED = "COMPLETED", "FAILED", "TERMINATED"  # of a step
 WORKFLOW_TIMEOUT_S = 60.0  # every workflow is promised to complete or fail within this time
+_NEXT_STEP_S = 3.0  # a workflow that continues reports its next step within this time
 ENGINE_PORT = 8000
 _STATUS_RANKS = {"": 0, "STARTED": 1, "RUNNING": 2}  # every final status ranks above these
 
@@ -205,6 +213,44 @@ def assert_failed(world: World, limit: float, cause: ExpectedFailure) -> None:
     )
     for workflow in workflows:
         expect(workflow, has_failed(cause, limit), "The operator was not told in time why the workflow failed")
+
+
+def _failed_step(state: WorkflowState) -> str:
+    return next((name for name, status in state.steps.items() if status == FAILED), "")
+
+
+def assert_step_failed(world: World, limit: float) -> None:
+    """Raise Broken unless a step of the current workflow fails with a message, within `limit` seconds.
+
+    The workflow's own status is ignored: on the published platform it stays "in_progress".
+    """
+    system = platform_of(world)
+    (workflow,) = current_workflows(system)
+    _assert_started([workflow])
+    reason = f"The operator was not told within {limit:g} s which step failed, and why"
+    within = seconds_left(limit, workflow.changed_at)
+    never_failed = f"{reason}: a failure never reached the workflow"
+    poll_until_ended(system, [workflow], within, never_failed, lambda state: bool(_failed_step(state)))
+    is_explained = workflow.state.step_messages.get(_failed_step(workflow.state))
+    problems = [] if is_explained else [f"the workflow's state is {workflow.state}"]
+    expect(problems, has_no_problems("a failed step with a message"), reason)
+
+
+def check_stopped(system: Platform) -> list[str]:
+    """Return problems if the current workflow went backwards or past its failed step, or its cluster is listed."""
+    (workflow,) = current_workflows(system)
+    if workflow.state.status == IN_PROGRESS:
+        sleep_until(system.world, time.monotonic() + _NEXT_STEP_S)
+        poll_once(system, [workflow])
+    problems: list[str] = []
+    for before, after in pairwise(workflow.states):
+        problems += _find_regressions(before, after)
+    statuses = list(workflow.state.steps.values())
+    if workflow.state.status == WORKFLOW_COMPLETED or FAILED in statuses[:-1]:
+        problems.append(f"the workflow continued after the failure: {format_value(workflow.state.steps)}")
+    if _is_offered(system, workflow):
+        problems.append(f"{workflow.name} is in the list of clusters")
+    return problems
 
 
 def has_failed(cause: ExpectedFailure, limit: float) -> ComplaintMatcher[Workflow]:

@@ -48,9 +48,9 @@ class TargetCluster:
     token: str = field(default="", repr=False)
     undo: list[Callable[[], None]] = field(default_factory=list)
 
-    def kubeconfig(self, server: str = SERVER, token: str = "") -> str:
-        """Return a kubeconfig for this namespace. Pass another server or token to get one that does not work."""
-        return render_kubeconfig(server, self.namespace, self.ca_certificate, token or self.token)
+    def kubeconfig(self, token: str = "") -> str:
+        """Return a kubeconfig for this namespace. Pass another token to get one that does not work."""
+        return render_kubeconfig(SERVER, self.namespace, self.ca_certificate, token or self.token)
 
     def grant_access(self) -> None:
         """Create the RoleBinding that gives the platform access to this namespace."""

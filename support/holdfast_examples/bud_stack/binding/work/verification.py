@@ -56,7 +56,7 @@ def _check_single_row(source: str, rows: list[Any], expected: Mapping[str, Any])
 def _verify_cloud_model(system: Platform, workflow: Workflow) -> Iterator[str]:
     """Yield problems unless the API and the database each have the cloud model once, as it was entered."""
     entries = system.paginate(system.operator, f"/models/?table_source=model&name={workflow.name}&", "models")
-    rows = system.rows("SELECT * FROM model WHERE name = %s AND status = 'active'", workflow.name)
+    rows = system.published_rows("SELECT * FROM model WHERE name = %s AND status = 'active'", workflow.name)
     for source, models in (("the API", [entry["model"] for entry in entries]), ("the database", rows)):
         comparable = []
         for model in models:
@@ -181,7 +181,7 @@ def find_leftovers(system: Platform, workflow: Workflow) -> list[str]:
         problems.append(f"{name} is still in the cluster service's database")
 
     if workflow.kind == CLUSTER:
-        cluster_id = workflow.target.marked_cluster_id()
+        cluster_id = workflow.optional_target and workflow.target.marked_cluster_id()
         if cluster_id and not system.rows("SELECT 1 FROM cluster WHERE cluster_id = %s", cluster_id):
             problems.append(f"the platform's ConfigMap {targets.MARKER_CONFIG_MAP} is still in the cluster")
         return problems
@@ -208,9 +208,9 @@ def assert_nothing_left(world: World, limit: float) -> None:
 def disagreements(system: Platform) -> list[str]:
     """Describe each model that the application, database, gateway and cluster do not all list exactly once."""
     projects = {workflow.inputs["project_id"] for workflow in system.submitted_workflows if workflow.kind == MODEL}
-    endpoints: list[Json] = []
+    endpoints: list[Mapping[str, Any]] = []
     for project in sorted(projects):
-        endpoints += system.paginate(system.operator, f"/endpoints/?project_id={project}&", "endpoints")
+        endpoints += system.endpoints(project)
     rows = system.rows("SELECT name, status FROM endpoint WHERE project_id = ANY(%s::uuid[])", list(projects))
     deployments = []
     for target in system.targets:

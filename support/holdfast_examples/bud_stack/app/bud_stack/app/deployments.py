@@ -31,10 +31,16 @@ SELECT_ENDPOINTS = """SELECT endpoint.id, endpoint.name, endpoint.status, endpoi
   jsonb_build_object('id', cluster.id, 'cluster_id', cluster.cluster_id, 'name', cluster.name) AS cluster,
   jsonb_build_object('namespace', namespace, 'replicas', replicas, 'concurrency', concurrency, 'url', url)
     AS deployment_config
-  FROM endpoint JOIN model ON model.id = model_id JOIN cluster ON cluster.id = endpoint.cluster_id
+  FROM endpoint JOIN model ON model.id = model_id LEFT JOIN cluster ON cluster.id = endpoint.cluster_id
   WHERE endpoint.status <> 'deleted' AND (project_id = %s OR endpoint.id = %s) ORDER BY created_at"""
 INSERT_ENDPOINT = """INSERT INTO endpoint (workflow_id, name, project_id, model_id, cluster_id, replicas, concurrency)
   VALUES (%s, %s, %s, %s, %s, %s, %s) RETURNING id::text"""
+INSERT_CLOUD_ENDPOINT = """INSERT INTO endpoint
+  (workflow_id, name, project_id, model_id, concurrency, url, replicas, status)
+  VALUES (%s, %s, %s, %s, %s, %s, 1, 'running') RETURNING id::text"""
+# For a workflow that needs no job in budcluster.
+COMPLETE_WORKFLOW = "UPDATE workflow SET status = 'completed', accepted_at = now() WHERE id = %s RETURNING *"
+PROVIDER_URL = "http://127.0.0.1:1"  # the example calls no provider, so a question to a cloud model gets a 502
 MILLION = 1_000_000  # the simulator's prices are per million tokens
 
 
@@ -70,6 +76,7 @@ class Deployment(workflows.Step):
     endpoint_name: str | None = None
     deploy_config: DeployConfig | None = None
     cluster_id: UUID | None = None  # budcluster's id, not that of this service's table
+    credential_id: UUID | None = None  # for the provider of a cloud model
 
     @field_validator("endpoint_name")
     @classmethod
@@ -128,14 +135,17 @@ def _format_recommendation(recommendation: Json) -> Json:
 async def _validate_and_lock(rows: Transaction, caller: Caller, inputs: Json) -> Json:
     """Check the form's project, model, name and cluster, and lock them until the transaction ends.
 
-    Return the inputs that follow from them: the model's URI and the cluster's row id.
+    Return the inputs that follow from them: the model's URI and provider type, and the cluster's row id.
     """
     derived: Json = {}
     if "project_id" in inputs:
         await caller.project(rows, inputs["project_id"])
     if "model_id" in inputs:
-        lock_model = "SELECT uri AS model FROM model WHERE id = %s AND status = 'active' FOR KEY SHARE"
+        lock_model = "SELECT uri AS model, provider_type FROM model WHERE id = %s AND status = 'active' FOR KEY SHARE"
         derived |= await rows.first_or_404("model", lock_model, inputs["model_id"])
+    if "credential_id" in inputs:
+        lock_credential = "SELECT 1 FROM proprietary_credential WHERE id = %s AND status = 'active' FOR KEY SHARE"
+        await rows.first_or_404("credential", lock_credential, inputs["credential_id"])
     if "endpoint_name" in inputs:
         await rules.reserve_name(rows, "endpoint", inputs["endpoint_name"])
     if "cluster_id" in inputs:
@@ -159,6 +169,19 @@ async def _recommended_replicas(clients: Clients, inputs: Json) -> int:
     raise ServiceError(400, "cluster_not_suggested", "This cluster cannot carry the model for so many users.")
 
 
+async def _deploy_cloud_model(clients: Clients, rows: Transaction, form: Deployment, draft: Json) -> Json:
+    """Store a cloud model's endpoint and route, and return the completed workflow. No cluster takes part."""
+    inputs = draft["inputs"]
+    names = ("endpoint_name", "project_id", "model_id")
+    workflows.require_inputs(inputs, *names, "deploy_config", "credential_id")
+    values = [*(inputs[name] for name in names), inputs["deploy_config"]["concurrent_requests"], PROVIDER_URL]
+    inputs["endpoint"] = await rows.first_or_404("deployment", INSERT_CLOUD_ENDPOINT, draft["id"], *values)
+    await form.store(rows, draft)
+    workflow = await rows.first_or_404("workflow", COMPLETE_WORKFLOW, draft["id"])
+    await tables.write(clients, rows)
+    return workflow
+
+
 @handles("POST /models/deploy-workflow")
 async def deploy(context: RequestContext) -> Json:
     """Handle one step of the deployment form. Submitting it stores the endpoint, which reserves its name."""
@@ -167,8 +190,13 @@ async def deploy(context: RequestContext) -> Json:
         draft = await form.workflow(rows, caller)
         inputs = draft["inputs"]
         inputs |= await _validate_and_lock(rows, caller, inputs)
+        is_cloud_model = inputs.get("provider_type") == "cloud_model"
+        if is_cloud_model and form.trigger_workflow:
+            return workflows.workflow_response(await _deploy_cloud_model(clients, rows, form, draft))
         if "cluster_id" in inputs and (form.cluster_id or form.model_id or form.deploy_config):
             inputs["replicas"] = await _recommended_replicas(clients, inputs)
+        elif form.deploy_config and not is_cloud_model:
+            await _simulate(clients, inputs)  # as on the published platform, this step needs the simulator
         if form.trigger_workflow:
             names = ("endpoint_name", "project_id", "model_id", "cluster", "replicas")
             workflows.require_inputs(inputs, *names)
@@ -210,7 +238,7 @@ async def delete(context: RequestContext) -> Json:
     """Start the removal of a deployed model. Its gateway route is removed at once, and its pods afterwards."""
     caller = await context.caller()
     lock_endpoint = """SELECT endpoint.*, cluster.cluster_id::text AS there FROM endpoint
-      JOIN cluster ON cluster.id = endpoint.cluster_id WHERE endpoint.id = %s FOR UPDATE OF endpoint"""
+      LEFT JOIN cluster ON cluster.id = endpoint.cluster_id WHERE endpoint.id = %s FOR UPDATE OF endpoint"""
     async with context.clients.store.rows() as rows:
         endpoint = await rows.first_or_404("deployment", lock_endpoint, context.id)
         if not caller.sees_all:
@@ -219,6 +247,10 @@ async def delete(context: RequestContext) -> Json:
             raise ServiceError(400, "in_use", "This model is still being deployed, and can be cancelled.")
         inputs = {"cluster_id": endpoint["there"], "deployed_by": str(endpoint["workflow_id"])}
         workflow = await workflows.begin_removal(rows, caller, kinds.ENDPOINT_DELETION, "endpoint", endpoint, inputs)
+        if not endpoint["there"]:  # a cloud model
+            await rows.all("UPDATE endpoint SET status = 'deleted' WHERE id = %s", context.id)
+            workflow = await rows.first_or_404("workflow", COMPLETE_WORKFLOW, workflow["id"])
         await tables.write(context.clients, rows)
-    await job_requests.send_or_defer(context.clients, workflow)
+    if endpoint["there"]:
+        await job_requests.send_or_defer(context.clients, workflow)
     return workflows.workflow_response(workflow)

@@ -1,13 +1,15 @@
 """The routes for the catalogue, which lists deployable models and the cloud models that operators add."""
 
+import json
 from typing import ClassVar, Literal
 from uuid import UUID, uuid4
 
 from psycopg.types.json import Jsonb
 from ref_common.errors import ServiceError
+from starlette.responses import JSONResponse, Response
 
 from bud_stack.app import rules, workflows
-from bud_stack.app.clients import Clients, Pagination, RequestContext, broken_rules, handles
+from bud_stack.app.clients import Clients, Form, Pagination, RequestContext, broken_rules, handles
 from bud_stack.app.projects import MAX_NAME_LENGTH
 from bud_stack.store import Transaction
 from bud_stack.web import Away, Json
@@ -24,6 +26,15 @@ class ModelQuery(Pagination):
     """The query parameters of the model list, with an optional filter by name."""
 
     name: str | None = None
+    search: bool = False  # whether `name` may be any part of a model's name
+
+
+class ProviderCredential(Form):
+    """The body of a request that stores a credential for a provider of cloud models."""
+
+    name: str
+    type: str
+    other_provider_creds: dict[str, str]
 
 
 class CloudModel(workflows.Step):
@@ -61,7 +72,8 @@ async def list_models(context: RequestContext) -> Json:
     await context.caller(admin=True)
     query = context.query(ModelQuery)
     async with context.clients.store.rows() as rows:
-        return query.paginate("models", await rows.all(SELECT_MODELS, None, query.name))
+        entries = await rows.all(SELECT_MODELS, None, None if query.search else query.name)
+    return query.paginate("models", [entry for entry in entries if (query.name or "") in entry["model"]["name"]])
 
 
 @handles("GET /models/providers")
@@ -70,6 +82,29 @@ async def providers(context: RequestContext) -> Json:
     await context.caller(admin=True)
     async with context.clients.store.rows() as rows:
         return context.query(Pagination).paginate("providers", await rows.all("SELECT * FROM provider ORDER BY name"))
+
+
+@handles("POST /proprietary/credentials/")
+async def add_provider_credential(context: RequestContext) -> Response:
+    """Store a credential for a provider of cloud models, encrypted. For administrators only."""
+    await context.caller(admin=True)
+    form = await context.read(ProviderCredential)
+    encrypted = context.clients.cipher.encrypt(json.dumps(form.other_provider_creds).encode()).decode()
+    insert = "INSERT INTO proprietary_credential (name, type, encrypted_values) VALUES (%s, %s, %s) RETURNING id::text"
+    async with context.clients.store.rows() as rows:
+        row = await rows.first_or_404("credential", insert, form.name, form.type, encrypted)
+    return JSONResponse({"result": {**row, "name": form.name, "type": form.type}}, 201)
+
+
+@handles("DELETE /proprietary/credentials/{id:uuid}")
+async def delete_provider_credential(context: RequestContext) -> Json:
+    """Delete a credential for a provider of cloud models. For administrators only."""
+    await context.caller(admin=True)
+    update = """UPDATE proprietary_credential SET status = 'deleted', encrypted_values = ''
+      WHERE id = %s AND status = 'active' RETURNING id"""
+    async with context.clients.store.rows() as rows:
+        await rows.first_or_404("credential", update, context.id)
+    return {"object": "credential", "message": "The credential is deleted."}
 
 
 @handles("GET /models/{id:uuid}")
