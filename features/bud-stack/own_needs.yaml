@@ -80,3 +80,4 @@ surviving/services_together.feature:
   No progress message is lost when <something fails>: [clusters, platform_tables, example_models, fault_account, internal_routes]
   Unreadable messages are set aside, and change nothing: [platform_tables, example_models, redis_streams]
   Unreadable messages do not delay other messages: [clusters, platform_tables, example_models, redis_streams]
+  The form for <something> is accepted once the <service> is back / A form that deploys nothing: [local_model]

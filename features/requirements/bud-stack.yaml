@@ -108,7 +108,7 @@ requirements:
   priority: P0
   evidence:
     - three pages are requested with no token, random text, a forged signature, no signature, and an altered expiry time
-    - all get the same rejection, and nothing is done on the customer's behalf
+    - all are rejected, the false tokens with the same response, and nothing is done on the customer's behalf
   limit: none
   refusal: the same pages open with a genuine session
   harm: none

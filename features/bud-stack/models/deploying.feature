@@ -157,6 +157,7 @@ Feature: Deploying models
 
     @BS-344 @needs.redis @id.581
     Scenario: All parts list the same deployments of a provider's model after a removal
-      Given the operator has deployed a provider's model twice
-      When the operator removes the first of these deployments
+      Given the operator has deployed a provider's model
+      When the operator deploys a provider's model
+      And the operator removes the first of these deployments
       Then application, database and gateway agree within 10 seconds which deployments run

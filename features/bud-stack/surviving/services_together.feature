@@ -108,7 +108,10 @@ Feature: Services working together
       And every answer comes within 10 seconds
       And the operator can continue within 30 seconds after the failure has ended
 
-      Examples: Forms that need no real cluster
+      Examples: A form that needs no real cluster
         | service         | something                        |
         | cluster service | a cluster that cannot be reached |
-        | simulator       | a simulation                     |
+
+      Examples: A form that deploys nothing
+        | service   | something    |
+        | simulator | a simulation |

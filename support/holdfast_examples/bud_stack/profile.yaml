@@ -37,6 +37,7 @@ own:
     code_s: 30
   schemas: {budapp: "002", budcluster: "001", budmetrics: "001"}
   clusters: true
+  local_model: bud/echo-small
   empty_cache: true
   fault_account: {secret: bud-postgres/FAULT_PASSWORD, user: acceptance_fault}
   dapr:

@@ -78,7 +78,7 @@ class InvalidInput(InvalidRequest):
 
 @dataclass(frozen=True, slots=True)
 class FilteredListRequest(InvalidRequest):
-    """A request for a list, which may succeed as long as the response does not contain the text `hidden`."""
+    """A request, usually for a list, which may succeed as long as the response does not contain the text `hidden`."""
 
     hidden: str = ""
 
@@ -107,10 +107,17 @@ def assert_accepted(world: World, condition: str) -> None:
 
 
 def record_invalid_requests(
-    world: World, description: str, attempts: Sequence[InvalidRequest], changes: ProblemCheck
+    world: World,
+    description: str,
+    attempts: Sequence[InvalidRequest],
+    changes: ProblemCheck,
+    compared: Sequence[InvalidRequest] = (),
 ) -> InvalidRequests:
-    """Keep requests that must be rejected for the Then steps. `changes` describes their effect on the stored data."""
-    world.things.put(RequestBatch(description, [attempt.response for attempt in attempts]))
+    """Keep requests that must be rejected for the Then steps. `changes` describes their effect on the stored data.
+
+    `compared` narrows the attempts whose responses later steps compare with each other.
+    """
+    world.things.put(RequestBatch(description, [attempt.response for attempt in compared or attempts]))
     invalid_requests = InvalidRequests(description, attempts, changes)
     world.things.put(invalid_requests)
     return invalid_requests

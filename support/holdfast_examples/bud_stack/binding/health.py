@@ -45,6 +45,11 @@ def _internal_route_check(service: str, route: str, field: str, body: Any = None
     )
 
 
+def _check_application(system: Platform) -> Sequence[str]:
+    """Log the operator in, and return the problems with using that session."""
+    return _check_response(system.send(system.request_as(system.operator, "GET /users/me")), "user")
+
+
 def _check_gateway(system: Platform) -> Sequence[str]:
     """List the models through the gateway with a new API key, and return the problems."""
     key = system.new_key(system.customer)["key"]
@@ -81,7 +86,7 @@ _USAGE_QUERY = {"from_date": "2100-01-01T00:00:00Z", "metrics": ["total_requests
 CHECKS: Mapping[str, Check] = {  # the stores come first, because their failure causes the others
     "database": _check_database,
     "cache": _check_cache,
-    platform.APPLICATION: lambda system: _check_response(system.send(system.login_request(system.operator)), "token"),
+    platform.APPLICATION: _check_application,
     platform.GATEWAY: _check_gateway,
     platform.CLUSTER_SERVICE: _internal_route_check(platform.CLUSTER_SERVICE, "GET /cluster/inventory", "clusters"),
     platform.SIMULATOR: _internal_route_check(

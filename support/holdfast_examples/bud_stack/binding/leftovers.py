@@ -19,16 +19,18 @@ _CONCURRENT_REMOVALS = 8
 _REMOVAL_TIMEOUT_S = 45.0  # 1.5 times as long as a removal is promised to take
 _ABANDONED_AFTER_S = 600  # more than twice as long as any scenario
 _HAS_MARK = "strpos(lower({}), %s) > 0"
-_ACCOUNT_IDS = f"(SELECT id FROM account WHERE {_HAS_MARK.format('email')})"  # noqa: S608
+_EXISTS = "status <> 'deleted'"
+_ACCOUNT_IDS = f'(SELECT id FROM "user" WHERE {_HAS_MARK.format("email")})'  # noqa: S608
 _PROJECT_IDS = f"(SELECT id FROM project WHERE created_by IN {_ACCOUNT_IDS})"  # noqa: S608
 # In the order of removal: the route that deletes a resource -> the FROM clause that finds those of a scenario.
+# The published platform has these tables and columns too. Its API does not show customers' projects to an operator.
 _RESOURCES = {
-    "POST /endpoints/{}/delete-workflow": f"endpoint WHERE project_id IN {_PROJECT_IDS}",
-    "POST /clusters/{}/delete-workflow": f"cluster WHERE {_HAS_MARK.format('name')}",
-    "DELETE /models/{}": f"model WHERE {_HAS_MARK.format('name')}",
+    "POST /endpoints/{}/delete-workflow": f"endpoint WHERE project_id IN {_PROJECT_IDS} AND {_EXISTS}",
+    "POST /clusters/{}/delete-workflow": f"cluster WHERE {_HAS_MARK.format('name')} AND {_EXISTS}",
+    "DELETE /models/{}": f"model WHERE {_HAS_MARK.format('name')} AND {_EXISTS}",
     "DELETE /proprietary/credentials/{}": f"proprietary_credential WHERE {_HAS_MARK.format('name')}",
-    "DELETE /projects/{}": f"project WHERE created_by IN {_ACCOUNT_IDS}",
-    "DELETE /users/{}": f"account WHERE {_HAS_MARK.format('email')}",
+    "DELETE /projects/{}": f"project WHERE created_by IN {_ACCOUNT_IDS} AND {_EXISTS}",
+    "DELETE /users/{}": f'"user" WHERE {_HAS_MARK.format("email")} AND {_EXISTS}',
 }
 _OPEN_WORKFLOWS_SQL = (
     "SELECT id, type, triggered_at FROM workflow WHERE id = ANY(%s::uuid[]) AND status = 'in_progress'"
@@ -49,11 +51,10 @@ def remove(system: Platform) -> None:
 
     If a removal fails, finish the rest and raise Broken.
     """
-    if not system.own.platform_tables:
-        _remove_listed(system)
-        return
     with ExitStack() as clean_ups:
-        if system.world.suite.once.first("remove what killed runs have left on the platform"):
+        if system.own.platform_tables and system.world.suite.once.first(
+            "remove what killed runs have left on the platform"
+        ):
             clean_ups.callback(_remove_abandoned, system)
         for target in system.targets:
             clean_ups.callback(target.remove)
@@ -62,32 +63,9 @@ def remove(system: Platform) -> None:
         _end_workflows(system)
 
 
-def _remove_listed(system: Platform) -> None:
-    """Remove the scenario's data as far as the API lists it.
-
-    This suffices without `own.platform_tables`, because no cluster is added then, so each removal completes at once.
-    """
-    operator = system.operator
-    # A workflow that has ended cannot be deleted, so error responses are expected.
-    system.send_all([system.request_as(operator, f"DELETE /workflows/{one}") for one in system.workflow_ids], 1)
-    account_ids = [account["id"] for account in system.accounts()]
-    owners = {*account_ids, *system.account_ids}
-    projects = system.paginate(operator, "/projects/?", "projects") if owners else ()
-    project_ids = [entry["project"]["id"] for entry in projects if entry["project"]["created_by"] in owners]
-    routes = []
-    for project_id in project_ids:
-        routes += [f"POST /endpoints/{endpoint['id']}/delete-workflow" for endpoint in system.endpoints(project_id)]
-    routes += [f"DELETE /models/{model['id']}" for model in system.models()]
-    routes += [f"DELETE /proprietary/credentials/{one}" for one in system.provider_credential_ids]
-    routes += [f"DELETE /projects/{project_id}?remove_credential=true" for project_id in project_ids]
-    routes += [f"DELETE /users/{account_id}" for account_id in account_ids]
-    for response in system.send_all([system.request_as(operator, route) for route in routes], 1):
-        expect(response, has_http_status(200), "Some of the scenario's test data could not be removed")
-
-
 def _ids_query(from_clause: str) -> str:
-    """Return the SQL that selects the ids of the matching rows that are not yet deleted."""
-    return f"SELECT id FROM {from_clause} AND status <> 'deleted'"  # noqa: S608
+    """Return the SQL that selects the ids of the matching rows."""
+    return f"SELECT id FROM {from_clause}"  # noqa: S608
 
 
 def _remove_abandoned(system: Platform) -> None:
@@ -122,6 +100,10 @@ def _end_workflows(system: Platform) -> None:
     """
     if not system.workflow_ids:
         return
+    if not system.own.platform_tables:  # none of its workflows has created anything in a cluster
+        routes = [f"DELETE /workflows/{workflow_id}" for workflow_id in system.workflow_ids]
+        system.send_all([system.request_as(system.operator, route) for route in routes], 1)
+        return
     requests = []
     for workflow in system.rows(_OPEN_WORKFLOWS_SQL, list(system.workflow_ids)):
         if workflow["triggered_at"] and workflow["type"] in CANCEL_ROUTES:
@@ -137,9 +119,11 @@ def _end_workflows(system: Platform) -> None:
 def _remove_all(system: Platform, route: str, query: str) -> None:
     """Call the removal route for each id that the SQL query returns, and wait until all are gone."""
     requests = [
-        system.request_as(system.operator, route.format(row["id"])) for row in system.rows(query, system.name_prefix)
+        system.request_as(system.operator, route.format(row["id"]))
+        for row in system.published_rows(query, system.name_prefix)
     ]
-    for response in system.send_all(requests, _CONCURRENT_REMOVALS):
+    # The published platform loses Redis commands of concurrent requests, which would leave routes behind.
+    for response in system.send_all(requests, _CONCURRENT_REMOVALS if system.own.platform_tables else 1):
         if response.json_field("error.code") != "being_deleted":
             expect(response, has_http_status(200), "Some of the scenario's test data could not be removed")
     if requests:
@@ -150,7 +134,7 @@ def _wait_for_no_rows(system: Platform, query: str, parameter: str | Sequence[st
     """Wait until the SQL query returns no rows. Raise Broken on a timeout."""
 
     def describe_remaining(_: Deadline) -> list[str]:
-        return [f"{row['id']} is still there" for row in system.rows(query, parameter)]
+        return [f"{row['id']} is still there" for row in system.published_rows(query, parameter)]
 
     reason = f"Some of the scenario's test data or workflows still exist {_REMOVAL_TIMEOUT_S:g} s after their removal"
     system.world.eventually(

@@ -17,6 +17,7 @@ from holdfast import (
     HttpRequest,
     HttpResponse,
     Installation,
+    Skipped,
     SqlClient,
     Unknown,
     World,
@@ -24,7 +25,7 @@ from holdfast import (
     mask_secrets,
 )
 from holdfast.plugin.checks import RejectionReason
-from holdfast_examples.bud_stack.binding.reasons import REASONS, UNAVAILABLE
+from holdfast_examples.bud_stack.binding.reasons import NO_SESSION, REASONS, UNAVAILABLE
 from holdfast_examples.bud_stack.binding.records import Inference, Person, Workflow
 from holdfast_examples.bud_stack.binding.settings import Own
 from holdfast_examples.bud_stack.binding.work.targets import TargetCluster
@@ -68,8 +69,6 @@ class Platform(OnPostgresAndRedis):
         self.world = world
         self.scenario_started_at = time.monotonic()
         self.people: list[Person] = []  # everyone who has signed up; the first is "the customer"
-        self.account_ids: set[str] = set()  # kept for the clean-up, because the API does not list deleted accounts
-        self.provider_credential_ids: list[str] = []  # kept for the clean-up
         self.targets: list[TargetCluster] = []
         self.submitted_workflows: list[Workflow] = []  # all submitted workflows, the oldest first
         self.current_workflows: Sequence[Workflow] = ()  # what steps call "the workflow"
@@ -96,7 +95,8 @@ class Platform(OnPostgresAndRedis):
         if self.own.refusal_codes:
             return reason
         alternatives = [replace(alternative, json_fields={}) for alternative in reason.alternatives]
-        if reason.status == 503:  # the published platform reports a service that is down with a 400
+        # The published platform responds with 400 if a service is down, and to the session of a deleted account.
+        if reason.status == 503 or text == NO_SESSION.text:
             alternatives.append(RejectionReason(reason.text, 400, {}))
         return replace(reason, json_fields={}, alternatives=alternatives)
 
@@ -162,8 +162,13 @@ class Platform(OnPostgresAndRedis):
         )
 
     def log_in(self, person: Person, **overrides: Any) -> Mapping[str, Any]:
-        """Log in, and return the new session's tokens. Raise Broken if the login fails."""
+        """Log in, and return the new session's tokens.
+
+        Raise Broken if the login fails, or Unknown if the platform rejects the account that the profile gives.
+        """
         response = self.send(self.login_request(person, **overrides))
+        if response.status in (400, 401) and person.email == self.own.operator.user:
+            raise Unknown(f"holdfast cannot log in as {person.email}: check `own.operator` in the profile. {response}")
         expect(response, has_http_status(200), "Somebody with the right password could not log in")
         return dict(response.json_field("token"))
 
@@ -186,11 +191,8 @@ class Platform(OnPostgresAndRedis):
         return bearer_request(person.access_token, route, body)
 
     def account_id_of(self, person: Person) -> str:
-        """Fetch the id of this person's account, and remember it for the clean-up."""
-        account_id = str(self.call_as(person, "GET /users/me").json_field("user.id"))
-        if person in self.people:
-            self.account_ids.add(account_id)
-        return account_id
+        """Fetch the id of this person's account."""
+        return str(self.call_as(person, "GET /users/me").json_field("user.id"))
 
     def project_id_of(self, person: Person) -> str:
         """Return the id of the first project that this person has created. Raise Unknown if there is none."""
@@ -266,6 +268,11 @@ class Platform(OnPostgresAndRedis):
     def endpoints(self, project_id: str) -> list[Mapping[str, Any]]:
         """Return the deployed models of a project, as the API lists them."""
         return list(self.paginate(self.operator, f"/endpoints/?project_id={project_id}&", "endpoints"))
+
+    def require_service(self, workload: str) -> None:
+        """Raise Skipped if the profile leaves out this service, as it may for a partial installation."""
+        if workload not in self.profile.section("workloads"):
+            raise Skipped(f'needs the {workload}, but the profile has no "{workload}" under `workloads`')
 
     def send_to_every_pod(self, workload: str, requests: Sequence[HttpRequest]) -> list[HttpResponse]:
         """Send each request directly to each ready pod of a workload. Raise Unknown if no pod is ready."""

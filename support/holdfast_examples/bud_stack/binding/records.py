@@ -26,7 +26,7 @@ class Person:
     @property
     def form(self) -> dict[str, Any]:
         """The body of this person's sign-up request."""
-        return {"email": self.email, "name": self.name, "password": self.password}
+        return {"email": self.email, "name": self.name, "password": self.password, "role": "developer"}
 
 
 @dataclass(frozen=True, slots=True)

@@ -79,6 +79,8 @@ class Own(Section):
     """the version of the newest migration, by the name of each database"""
     clusters: bool = False
     """whether holdfast may create namespaces, and register them with the platform as clusters"""
+    local_model: str | None = None
+    """the name of a model in the catalogue that runs in a cluster, which holdfast simulates but never deploys"""
     empty_cache: bool = False
     """whether the cache may be emptied"""
     fault_account: Account | None = None

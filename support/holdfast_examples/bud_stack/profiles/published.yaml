@@ -2,7 +2,7 @@
 # What runs and what is skipped: the example's README.md. Switch on each key of `own` that your platform has.
 promises: [bud-stack]
 cluster: {namespace: bud-e2e}
-workloads:   # leave out the services that you have not deployed
+workloads:
   application: {deployment: budapp, container: service, service: budapp, port: 9082, health: /health}
   gateway: {deployment: budgateway, service: budgateway, port: 3000, health: /health}
   cluster service: {deployment: budcluster, container: service, service: budcluster, port: 3003, health: /health}
@@ -34,6 +34,7 @@ own:
     workloads: [application, cluster service]
     components: {messages: pubsub.redis, state: state.redis}
     topics: [budAppMessages]
+  local_model: bud/echo-small                              # a model of your catalogue that runs in a cluster
   platform_tables: false
   example_models: false
   redis_streams: false

@@ -66,7 +66,7 @@ class FakePlatform(BudStack):
         self.current_workflows = current
         self.submitted_workflows = list(current)
         self.name_prefix = "hf-1"
-        vars(self).update(operator=ANNA, _entrance_token="", account_ids=set(), **attributes)
+        vars(self).update(operator=ANNA, _entrance_token="", **attributes)
 
     def send_all(self, requests: Sequence[HttpRequest], concurrency: int = 0) -> list[HttpResponse]:
         responses = []

@@ -77,9 +77,9 @@ def find_leftovers(platform: Platform) -> list[Any]:
         "SELECT p.name FROM project p JOIN account a ON a.id = created_by WHERE email LIKE 'hf-%%' AND p.status = %s"
     )
     leftovers = [*platform.rows(accounts), *platform.rows(projects, "active")]
-    for table in ("model", "endpoint", "proprietary_credential"):
+    for table in ("model", "endpoint"):
         leftovers += platform.rows(f"SELECT name FROM {table} WHERE name LIKE 'hf-%%' AND status <> 'deleted'")
-    return leftovers
+    return leftovers + platform.rows("SELECT name FROM proprietary_credential")
 
 
 @pytest.mark.parametrize(("scenario", "tags"), HARMLESS)

@@ -12,12 +12,12 @@ import pytest
 import yaml
 
 from holdfast.base.catalogue import document_items, promises
-from holdfast.base.errors import Unknown
+from holdfast.base.errors import Broken, Skipped, Unknown
 from holdfast.base.matchers.base import mismatch
 from holdfast.base.paths import shipped_dir
 from holdfast.observer.observer import HttpAnswer
 from holdfast_examples.bud_stack.binding import checks, reasons, sidecars
-from holdfast_examples.bud_stack.binding.accounts import rate_limits, secrecy
+from holdfast_examples.bud_stack.binding.accounts import rate_limits, secrecy, sessions
 from holdfast_examples.bud_stack.binding.questions import usage
 from holdfast_examples.bud_stack.binding.records import Workflow, WorkflowState
 from holdfast_examples.bud_stack.binding.settings import Dapr, Rate
@@ -34,6 +34,7 @@ from holdfast_examples.bud_stack.tests.fake_platform import (
     workflow_state,
 )
 from holdfast_examples.common.binding.rejections import InvalidRequests, is_rejected_because
+from holdfast_examples.common.tests.scenario_coverage import published
 from support.tests.controls.control import fake
 
 CANCELLED = "Cancelled by user"
@@ -134,6 +135,47 @@ def test_error_must_name_the_invalid_field_and_list_must_hide_foreign_data() -> 
     assert checks.FilteredListRequest("a list", json_response([]), "shown", "p1").complaints(foreign) == []
     assert checks.FilteredListRequest("a list", json_response(["p1"]), "shown", "p1").complaints(foreign) == ["shown"]
     assert checks.FilteredListRequest("a list", error_response(503, "away"), "shown", "p1").complaints(foreign)
+
+
+def test_rejected_operator_is_inconclusive_but_a_rejected_customer_or_a_server_error_is_broken() -> None:
+    system = FakePlatform({"POST": [error_response(400, "login_refused")] * 2 + [error_response(500, "oops")]})
+    operator = replace(ANNA, email=system.own.operator.user)
+    with pytest.raises(Unknown, match=r"check `own\.operator`"):
+        system.log_in(operator)
+    for person in (ANNA, operator):
+        with pytest.raises(Broken):
+            system.log_in(person)
+
+
+@pytest.mark.parametrize(("status", "is_rejected"), [(401, True), (403, True), (422, True), (200, False), (500, False)])
+def test_request_without_a_token_may_be_rejected_as_incomplete(status: int, is_rejected: bool) -> None:
+    attempt = sessions.MissingToken("nothing at all", error_response(status, "no_session"))
+    assert (attempt.complaints(reasons.NO_SESSION) == []) is is_rejected
+
+
+@pytest.mark.parametrize(("announced", "expected"), [(0, []), (60, ["remembered is 60 instead of 1800"])])
+def test_remembered_session_may_announce_no_end(
+    monkeypatch: pytest.MonkeyPatch, announced: int, expected: list[str]
+) -> None:
+    monkeypatch.setattr(sessions, "_check_expiry", lambda *_: [])
+    tokens = {"access_token": "a", "refresh_token": "r", "expires_in": 60, "refresh_expires_in": 180}
+    logins = sessions.SessionPair(tokens, tokens | {"refresh_expires_in": announced}, 0.0, 0.0)
+    problems = sessions.check_lifetimes(FakePlatform({"POST": [json_response()]}), logins, 2)
+    assert problems == [f"the login response gives a wrong lifetime: {text} seconds" for text in expected]
+
+
+@pytest.mark.parametrize("text", ["nobody is logged in", "the simulator is down"])
+def test_published_status_400_counts_only_without_refusal_codes(text: str) -> None:
+    response = json_response({"detail": "No."}, 400)
+    assert FakePlatform(profile=published("bud-stack")).reason(text).matches(response)
+    assert not FakePlatform().reason(text).matches(response)
+
+
+def test_form_is_skipped_if_the_profile_leaves_out_its_service() -> None:
+    profile = published("bud-stack")
+    workloads = {name: entry for name, entry in profile.workloads.items() if name != "cluster service"}
+    with pytest.raises(Skipped, match='has no "cluster service"'):
+        forms.start_cluster_form(FakePlatform(profile=profile.model_copy(update={"workloads": workloads})))
 
 
 def test_a_race_needs_a_winner_and_reasons_for_the_others() -> None:

@@ -10,6 +10,7 @@ from datetime import datetime
 from typing import Any
 
 from holdfast import HttpRequest, HttpResponse, Unknown, World
+from holdfast.plugin.checks import RejectionReason
 from holdfast_examples.bud_stack.binding import checks, stored
 from holdfast_examples.bud_stack.binding.checks import Race, RevokedAccess, describe_failures, record_invalid_requests
 from holdfast_examples.bud_stack.binding.platform import (
@@ -104,6 +105,15 @@ _INVALID_TOKENS: Mapping[str, Callable[[Platform, str], str]] = {
 }
 
 
+@dataclass(frozen=True, slots=True)
+class MissingToken(InvalidRequest):
+    """A request without a token. The web framework may reject it before the platform looks for a session."""
+
+    def complaints(self, reason: RejectionReason) -> list[str]:
+        """Describe the response, unless it is a rejection for this reason, or as an incomplete request."""
+        return [] if self.response.status in (403, 422) else InvalidRequest.complaints(self, reason)
+
+
 def _send_invalid_tokens(
     world: World, table: Any, token_kind: str, build_requests: Callable[[Platform, str], list[HttpRequest]]
 ) -> InvalidRequests:
@@ -114,19 +124,23 @@ def _send_invalid_tokens(
     attempts = []
     for name in read_mistakes(table, _INVALID_TOKENS):
         invalid_token = _INVALID_TOKENS[name](system, genuine)
+        attempt_type = InvalidRequest if invalid_token else MissingToken
         for response in system.send_all(build_requests(system, invalid_token), 1):
-            attempts.append(InvalidRequest(name, response, f"{FORGERY_ACCEPTED}: {name}"))
+            attempts.append(attempt_type(name, response, f"{FORGERY_ACCEPTED}: {name}"))
     checks.register_valid_request(
         world, checks.GENUINE, lambda: describe_failures(system.send_all(build_requests(system, genuine), 1))
     )
-    return record_invalid_requests(world, "A request with an invalid token", attempts, changes)
+    # A caller who sends no token learns nothing from a different message, so only the other responses must be alike.
+    compared = [attempt for attempt in attempts if not isinstance(attempt, MissingToken)]
+    return record_invalid_requests(world, "A request with an invalid token", attempts, changes, compared)
 
 
 def send_invalid_access_tokens(world: World, table: Any) -> InvalidRequests:
     """Send two reads and one write with each invalid access token in the step's table."""
 
     def build_requests(system: Platform, token: str) -> list[HttpRequest]:
-        write = bearer_request(token, "POST /projects/", {"name": system.unique_name()})
+        # The published platform fails on a project without a description.
+        write = bearer_request(token, "POST /projects/", {"name": system.unique_name(), "description": "Acceptance"})
         return [bearer_request(token, PROFILE_ROUTE), bearer_request(token, "GET /users/me/permissions"), write]
 
     return _send_invalid_tokens(world, table, "access_token", build_requests)
@@ -252,6 +266,8 @@ def check_lifetimes(system: Platform, logins: SessionPair, slack: float) -> list
         "session": session["refresh_expires_in"],
         "remembered": logins.remembered["refresh_expires_in"],
     }
+    if announced["remembered"] == 0:  # Keycloak announces no end for a session that only expires when it is idle
+        del announced["remembered"]
     deviating = [name for name, seconds in announced.items() if abs(seconds - getattr(expected, name)) > slack]
 
     def refresh() -> HttpResponse:

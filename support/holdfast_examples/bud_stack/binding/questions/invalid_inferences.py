@@ -61,6 +61,7 @@ def send_with_wrong_keys(world: World, table: Any) -> InvalidRequests:
     The requests name the scenario's model, or a nonexistent one if none is running.
     """
     system = platform_of(world)
+    system.require_service(GATEWAY)
     keys = {name: _WRONG_KEYS[name](system) for name in read_mistakes(table, _WRONG_KEYS)}
     model = next(iter(orders.running_models(system)), Workflow(MODEL, system.unique_name()))
     if model.key:

@@ -7,11 +7,12 @@ import time
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from typing import Any
+from urllib.parse import quote
 
 from hamcrest import has_length
 
-from holdfast import Deadline, HttpRequest, HttpResponse, Skipped
-from holdfast_examples.bud_stack.binding.platform import Platform, new_password
+from holdfast import Deadline, HttpRequest, HttpResponse, Skipped, Unknown
+from holdfast_examples.bud_stack.binding.platform import CLUSTER_SERVICE, Platform, new_password
 from holdfast_examples.bud_stack.binding.records import Person, Workflow
 from holdfast_examples.bud_stack.binding.work.targets import TargetCluster
 from holdfast_examples.common.binding.capabilities import require_capabilities
@@ -23,6 +24,7 @@ CANCEL_ROUTES = {CLUSTER: "POST /clusters/cancel-onboarding", MODEL: "POST /mode
 DEPLOY_ROUTE, CLOUD_MODEL_ROUTE = "POST /models/deploy-workflow", "POST /models/cloud-model-workflow"
 DEFAULT_MODEL = "bud/echo-small"  # the default model
 TAGS = [{"name": "acceptance", "color": "#336699"}]  # for cloud models
+_CLUSTER_ICON = "icons/general/cluster_mono.png"  # the published platform accepts only files that it has
 _PROVIDER = "openai"  # of cloud models; its credential is a single API key
 _STEP_COUNTS = {CLOUD: 6, CLUSTER: 3, MODEL: 6}
 _CATALOGUE_TIMEOUT_S = 15.0  # three rounds of syncing the catalogue from the model service
@@ -55,6 +57,7 @@ def step(workflow: Workflow, number: int, **fields: Any) -> dict[str, Any]:
 
 def start_cluster_form(system: Platform) -> Workflow:
     """Send the first step of the cluster form, which names the cluster, and return the new workflow."""
+    system.require_service(CLUSTER_SERVICE)
     workflow = Workflow(CLUSTER, system.unique_name())
     request = cluster_step(system, system.operator, first_step(CLUSTER, cluster_type="ON_PREM", name=workflow.name))
     workflow.id = system.send_or_fail(request).json_field("workflow_id")
@@ -65,7 +68,7 @@ def kubeconfig_request(
     system: Platform, workflow: Workflow, kubeconfig: str, filename: str = "cluster.yaml"
 ) -> HttpRequest:
     """Build the request for the second step of the cluster form, which uploads the kubeconfig."""
-    fields = step(workflow, 2, name=workflow.name, icon="cluster", ingress_url="https://cluster.example.com")
+    fields = step(workflow, 2, name=workflow.name, icon=_CLUSTER_ICON, ingress_url="https://cluster.example.com")
     return cluster_step(system, system.operator, fields, (filename, kubeconfig))
 
 
@@ -197,7 +200,6 @@ def fill_cloud_deployment_forms(system: Platform, model: Mapping[str, Any], coun
     operator = system.operator
     body = {"name": system.unique_name(), "type": _PROVIDER, "other_provider_creds": {"api_key": new_password()}}
     credential_id = system.create_credential(operator, "POST /proprietary/credentials/", body)["id"]
-    system.provider_credential_ids.append(credential_id)
     workflows = []
     for _ in range(count):
         workflow = _start_deployment_form(system, CLOUD_DEPLOYMENT, system.customer, model)
@@ -209,16 +211,19 @@ def fill_cloud_deployment_forms(system: Platform, model: Mapping[str, Any], coun
 
 
 def fill_simulation_form(system: Platform) -> Workflow:
-    """Fill in a deployment form up to the step that calls the simulator, for any model that needs a cluster.
+    """Fill in a deployment form for `own.local_model`, up to the step that calls the simulator.
 
-    Raise Skipped if the catalogue has no such model.
+    Raise Unknown if the catalogue lacks that model.
     """
-    for entry in system.paginate(system.operator, "/models/?table_source=model&", "models"):
+    require_capabilities(system.profile, "local_model")
+    name = system.own.local_model
+    assert name is not None
+    for entry in system.paginate(system.operator, f"/models/?table_source=model&name={quote(name)}&", "models"):
         if entry["model"]["provider_type"] != "cloud_model":
             workflow = _start_deployment_form(system, SIMULATION, system.customer, entry["model"])
             workflow.submit_request = settings_request(system, workflow)
             return workflow
-    raise Skipped("needs a model in the catalogue that is not a cloud model, because only those are simulated")
+    raise Unknown(f'the catalogue has no model "{name}" that runs in a cluster: check `own.local_model` in the profile')
 
 
 def prepare_removal(system: Platform, deployment: Workflow) -> Workflow:

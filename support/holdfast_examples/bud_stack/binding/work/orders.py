@@ -135,7 +135,6 @@ MODELS: Mapping[str, FormFiller] = {
     "five models at the same moment": _model_forms(users=[1] * 5),
     "a slow model twice, for one user and for two users": _model_forms(SLOW, [1, 2]),
     "a provider's model": _cloud_deployment_forms(1),
-    "a provider's model twice": _cloud_deployment_forms(2),
     "a provider's model five times at the same moment": _cloud_deployment_forms(5),
 }
 CLUSTERS_AND_CLOUD_MODELS: Mapping[str, FormFiller] = {

@@ -144,7 +144,7 @@ async def _validate_and_lock(rows: Transaction, caller: Caller, inputs: Json) ->
         lock_model = "SELECT uri AS model, provider_type FROM model WHERE id = %s AND status = 'active' FOR KEY SHARE"
         derived |= await rows.first_or_404("model", lock_model, inputs["model_id"])
     if "credential_id" in inputs:
-        lock_credential = "SELECT 1 FROM proprietary_credential WHERE id = %s AND status = 'active' FOR KEY SHARE"
+        lock_credential = "SELECT 1 FROM proprietary_credential WHERE id = %s FOR KEY SHARE"
         await rows.first_or_404("credential", lock_credential, inputs["credential_id"])
     if "endpoint_name" in inputs:
         await rules.reserve_name(rows, "endpoint", inputs["endpoint_name"])

@@ -100,10 +100,10 @@ async def add_provider_credential(context: RequestContext) -> Response:
 async def delete_provider_credential(context: RequestContext) -> Json:
     """Delete a credential for a provider of cloud models. For administrators only."""
     await context.caller(admin=True)
-    update = """UPDATE proprietary_credential SET status = 'deleted', encrypted_values = ''
-      WHERE id = %s AND status = 'active' RETURNING id"""
     async with context.clients.store.rows() as rows:
-        await rows.first_or_404("credential", update, context.id)
+        await rows.first_or_404(
+            "credential", "DELETE FROM proprietary_credential WHERE id = %s RETURNING id", context.id
+        )
     return {"object": "credential", "message": "The credential is deleted."}
 
 

@@ -5,8 +5,7 @@ CREATE TABLE proprietary_credential (
   id uuid PRIMARY KEY DEFAULT gen_random_uuid(),
   name text NOT NULL,
   type text NOT NULL,
-  encrypted_values text NOT NULL,
-  status text NOT NULL DEFAULT 'active'
+  encrypted_values text NOT NULL
 );
 
 -- The accounts, under the names that the published platform gives them.
