@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from contextlib import ExitStack
 
-from holdfast import Broken, Deadline, attach_text, expect
+from holdfast import Broken, Deadline, HttpRequest, attach_text, expect
 from holdfast_examples.bud_stack.binding.checks import fast_polling, has_no_problems
 from holdfast_examples.bud_stack.binding.platform import Platform
 from holdfast_examples.bud_stack.binding.work.forms import CANCEL_ROUTES
@@ -93,6 +93,10 @@ def _remove_abandoned(system: Platform) -> None:
         system.left_data.forget_removed(DATA_DESCRIPTION, _ABANDONED_AFTER_S)
 
 
+def _discard_request(system: Platform, workflow_id: str) -> HttpRequest:
+    return system.request_as(system.operator, f"DELETE /workflows/{workflow_id}")
+
+
 def _end_workflows(system: Platform) -> None:
     """Cancel the scenario's running workflows, discard its unsubmitted ones, and wait until none is in progress.
 
@@ -101,8 +105,7 @@ def _end_workflows(system: Platform) -> None:
     if not system.workflow_ids:
         return
     if not system.own.platform_tables:  # none of its workflows has created anything in a cluster
-        routes = [f"DELETE /workflows/{workflow_id}" for workflow_id in system.workflow_ids]
-        system.send_all([system.request_as(system.operator, route) for route in routes], 1)
+        system.send_all([_discard_request(system, workflow_id) for workflow_id in system.workflow_ids], 1)
         return
     requests = []
     for workflow in system.rows(_OPEN_WORKFLOWS_SQL, list(system.workflow_ids)):
@@ -111,7 +114,7 @@ def _end_workflows(system: Platform) -> None:
                 system.request_as(system.operator, CANCEL_ROUTES[workflow["type"]], {"workflow_id": workflow["id"]})
             )
         else:
-            requests.append(system.request_as(system.operator, f"DELETE /workflows/{workflow['id']}"))
+            requests.append(_discard_request(system, workflow["id"]))
     if system.send_all(requests):
         _wait_for_no_rows(system, _OPEN_WORKFLOWS_SQL, list(system.workflow_ids))
 

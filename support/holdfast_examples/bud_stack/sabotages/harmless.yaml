@@ -30,6 +30,6 @@
   kind: live
   change: "DOCUMENTED_ONLY: errors have the published format and statuses, and the profile has none of the extras"
   must_fail: []
-  profile: support/holdfast_examples/bud_stack/profiles/published.yaml
+  profile: support/holdfast_examples/bud_stack/profiles/published-on-example.yaml
   steps: [{settings: {DOCUMENTED_ONLY: "true"}}]
   restart: [Deployment/budgateway, Deployment/budapp]

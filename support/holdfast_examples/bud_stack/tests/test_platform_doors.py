@@ -11,6 +11,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+import yaml
 
 from holdfast.base.errors import Refusal
 from holdfast.profiles import load_profile
@@ -131,6 +132,15 @@ def test_profile_with_internal_routes_but_no_service_token_is_rejected(tmp_path:
     (file := tmp_path / "profile.yaml").write_text(text)
     with pytest.raises(Refusal, match="`internal_routes` is true, which needs `service_token`"):
         load_profile(str(file))
+
+
+def test_profile_of_the_harmless_change_is_the_template_with_two_credentials() -> None:
+    template, variant = (
+        yaml.safe_load((HOME / "profiles" / f"{name}.yaml").read_text())
+        for name in ("published", "published-on-example")
+    )
+    credentials = {key: EXAMPLE.own[key] for key in ("entrance_token", "signing_key")}
+    assert variant == template | {"own": template["own"] | credentials}
 
 
 def test_number_of_promises_that_need_example_only_features() -> None:
