@@ -3,8 +3,8 @@
 promises: [bud-stack]
 cluster: {namespace: bud-e2e}
 workloads:
-  application: {deployment: budapp, container: service, service: budapp, port: 9082, health: /health}
-  gateway: {deployment: budgateway, service: budgateway, port: 3000, health: /health}
+  application: {deployment: budapp, replicas: {at_least: 1}, container: service, service: budapp, port: 9082, health: /health}
+  gateway: {deployment: budgateway, replicas: {at_least: 1}, service: budgateway, port: 3000, health: /health}
   cluster service: {deployment: budcluster, container: service, service: budcluster, port: 3003, health: /health}
   simulator: {deployment: budsim, service: budsim, port: 3002, health: /health}
   model service: {deployment: budmodel, service: budmodel, port: 3004, health: /health}
