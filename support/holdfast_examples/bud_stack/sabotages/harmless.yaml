@@ -28,8 +28,14 @@
   restart: [Deployment/budmodel, Deployment/budsim, Deployment/budmetrics, Deployment/budcluster, Deployment/budgateway, Deployment/budapp]
 - id: BS-H-05
   kind: live
-  change: "DOCUMENTED_ONLY: errors have the published format and statuses, and the profile has none of the extras"
+  change: "DOCUMENTED_ONLY: errors in the published format, no fault proxy, and a profile with none of the extras"
   must_fail: []
   profile: support/holdfast_examples/bud_stack/profiles/published-on-example.yaml
-  steps: [{settings: {DOCUMENTED_ONLY: "true"}}]
-  restart: [Deployment/budgateway, Deployment/budapp]
+  steps:
+    - settings:
+        DOCUMENTED_ONLY: "true"
+        BUDCLUSTER_URL: http://budcluster:3003
+        BUDSIM_URL: http://budsim:3002
+        BUDMODEL_URL: http://budmodel:3004
+        BUDMETRICS_URL: http://budmetrics:3005
+  restart: [Deployment/budsim, Deployment/budcluster, Deployment/budgateway, Deployment/budapp]

@@ -83,8 +83,11 @@ class ServiceClient:
         Raise its own ServiceError if it rejects the call, or `Away` if it fails.
         """
         method, path = method_and_path.split()
+        request = self._client.build_request(method, self._urls[service] + path, **options)
+        # Send a multipart body in one write. A proxy's early 503 would break later writes, and be lost with them.
+        await request.aread()
         try:
-            response = await self._client.request(method, self._urls[service] + path, **options)
+            response = await self._client.send(request)
             body: Json = response.json()
         except (httpx.HTTPError, ValueError) as error:
             raise Away(service, arrived=not isinstance(error, httpx.ConnectError)) from error
