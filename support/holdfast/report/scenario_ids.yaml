@@ -2860,3 +2860,59 @@
     id.479:
       name: The shop answers under its public name
       when: [5 customers visit the shop under its public name]
+- feature: Deploying models
+  rule: A model in a provider's cloud is deployed without a cluster
+  scenarios:
+    id.580:
+      name: A provider's model is shown as running, and the gateway has its route
+      when:
+      - the operator deploys a provider's model
+    id.581:
+      name: All parts list the same deployments of a provider's model after a removal
+      when:
+      - the operator deploys a provider's model
+      - the operator removes the first of these deployments
+- feature: Cloud models and clusters
+  rule: A workflow that has finished or failed goes no further
+  scenarios:
+    id.582:
+      name: The form of a finished workflow cannot be submitted again
+      when:
+      - the operator submits the form again with another name
+    id.583:
+      name: The workflow for a cluster that cannot be reached stops at the step that fails
+      when:
+      - the operator adds a cluster that cannot be reached
+- feature: Many models and many questions
+  rule: Deployments of a provider's model do not disturb each other
+  scenarios:
+    id.584:
+      name: A provider's model is deployed five times at the same moment
+      when:
+      - the operator deploys a provider's model five times at the same moment
+- feature: Readiness of the platform for models
+  rule: Every service and store can be reached
+  scenarios:
+    id.585:
+      name: Every service answers on its port, the database has its tables, and the cache keeps a value
+      when:
+      - the operator checks the connections to the services, the database and the cache
+- feature: Services working together
+  rule: A form that needs a stopped service is refused, and accepted later
+  scenarios:
+    id.586/1.1:
+      name: The form for a cluster that cannot be reached is accepted once the cluster service is back
+      row:
+        service: cluster service
+        something: a cluster that cannot be reached
+      when:
+      - every pod of the cluster service is stopped for up to 30 seconds
+      - the operator submits the form
+    id.586/2.1:
+      name: The form for a simulation is accepted once the simulator is back
+      row:
+        service: simulator
+        something: a simulation
+      when:
+      - every pod of the simulator is stopped for up to 30 seconds
+      - the operator submits the form

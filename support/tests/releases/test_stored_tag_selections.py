@@ -16,6 +16,8 @@ WITHOUT_PROXY = (
     "A report fails while the stock service is stopped",
     "A page takes at most 2 seconds while every pod of the price service hangs",
     "After ten simulated failures the stock service gets a pause",
+    "The form for a cluster that cannot be reached is accepted once the cluster service is back",
+    "The form for a simulation is accepted once the simulator is back",
 )
 
 
@@ -42,4 +44,5 @@ def test_a_selection_keeps_its_faults_and_checks(recorded):
             if not released[key]["name"].endswith(SPLIT):
                 assert len(today[key]["checks"]) >= len(released[key]["checks"]), released[key]["name"]
         lost = [scenario["name"] for key, scenario in released.items() if key not in today]
-        assert [name for name in lost if not name.endswith(SPLIT)] == [], value
+        if not value.startswith("@needs.own."):  # a scenario loses such a tag once it runs without that key
+            assert [name for name in lost if not name.endswith(SPLIT)] == [], value
