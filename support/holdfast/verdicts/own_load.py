@@ -54,16 +54,19 @@ def find_self_inflicted_failures(journal: Journal, since: float, until: float = 
     Each is identified by its traffic generator's name and its sequence number. An outage that merely happened to end
     while the request rate was lowered does not count.
     """
-    attempts = []
+    # An overload may have begun before `since`, when responses were only late, and a fault was still allowed.
+    phases = [phase for phase in journal.slow_phases if phase.end >= since and phase.start < until]
+    earliest = min([since, *(phase.start - _BACKOFF_DELAY_S for phase in phases if phase.start <= since)])
+    with_earlier = []
     for attempt in journal.attempts():
-        if attempt.finished and since <= attempt.start < until and attempt.probe not in journal.unguarded:
-            attempts.append(attempt)
-    attempts.sort(key=start_time)
+        if attempt.finished and attempt.end >= earliest and attempt.start < until and attempt.probe not in journal.unguarded:
+            with_earlier.append(attempt)
+    with_earlier.sort(key=start_time)
+    attempts = _started_between(with_earlier, since, inf)
     suspects = _find_write_collisions(attempts)
 
     # The probes of one agent slow down together, so they are judged together.
-    phases = [phase for phase in journal.slow_phases if since <= phase.start < until]
-    slowed = [attempt for attempt in attempts if _was_slowed(attempt.probe, phases)]
+    slowed = [attempt for attempt in with_earlier if _was_slowed(attempt.probe, phases)]
     suspects.extend(_find_overloaded(slowed, _common_phases(phases)))
 
     for probe in {attempt.probe for attempt in attempts if attempt.extra == "hurried"}:
@@ -71,7 +74,7 @@ def find_self_inflicted_failures(journal: Journal, since: float, until: float = 
         for start, end in _find_failure_bursts(probe_attempts, journal.marks.values()):
             suspects.extend(_started_between(probe_attempts, start, end))
 
-    return {(attempt.probe, attempt.seq) for attempt in suspects if not attempt.ok}
+    return {(attempt.probe, attempt.seq) for attempt in suspects if not attempt.ok and attempt.end >= since}
 
 
 def has_certain_failure(journal: Journal, since: float) -> bool:

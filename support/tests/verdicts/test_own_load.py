@@ -111,6 +111,24 @@ def test_no_failure_of_an_overload_is_left_to_blame_on_the_target(kind, capacity
         served.has_error_rate_at_most(0).matches(statistics(journal))
 
 
+@pytest.mark.parametrize("kind", [Queue, QueueWithReadinessProbe])
+@pytest.mark.parametrize("early_s", [1, 1.5, 2])
+def test_an_overload_that_begins_with_slow_responses_before_the_fault_is_inconclusive(kind, early_s):
+    journal = simulate(kind(lambda now: 8 if now >= FAULT - early_s else 1000), 50)
+    assert all(attempt.ok for attempt in journal.attempts() if attempt.end < FAULT), "so the fault is allowed"
+    with raises_explained(Unknown, headline="most_per_second"):
+        served.has_error_rate_at_most(0).matches(statistics(journal))
+
+
+@pytest.mark.parametrize("result", [(0.002, REFUSED), (60, OK)], ids=["refused", "silent"])
+@pytest.mark.parametrize("seconds", [2, 8])
+def test_slow_responses_before_the_fault_excuse_no_outage(seconds, result):
+    outage = down((FAULT, FAULT + seconds), result=result)
+    journal = simulate(lambda now: (1.1, OK) if FAULT - 2 <= now < FAULT else outage(now), FAULT + seconds + 25)
+    assert journal.slow_phases[0].start < FAULT
+    assert not served.has_error_rate_at_most(0).matches(statistics(journal))
+
+
 @pytest.mark.parametrize("result", [(0.002, REFUSED), (60, OK)], ids=["refused", "silent"])
 @pytest.mark.parametrize(("first", "pause", "second"), [(2.6, 5.4, 2.6), (1.6, 4.5, 1.6), (3.2, 3.3, 3.4)])
 def test_two_outages_in_a_row_are_no_overload(first, pause, second, result):
