@@ -33,7 +33,7 @@ lazy from holdfast.platforms.local_leftovers import LocalBook
 ConfigSnapshot = Mapping[str, Mapping[str, Any]]  # "deployments orders" -> dotted name of a setting -> value
 
 # The tags @needs.<name> that only Kubernetes can meet.
-_KUBERNETES_NEEDS = {
+KUBERNETES_NEEDS = {
     "kubernetes",
     "nodes.2",
     "nodes.3",
@@ -234,7 +234,7 @@ class Platform(ABC):
 
     def why_unmet(self, profile: Profile, need: str) -> str:
         """Return why the tag @needs.<need> is not met, or "" if it is."""
-        return self.why_not_kubernetes if need in _KUBERNETES_NEEDS else profile.unmet_need(need)
+        return self.why_not_kubernetes if need in KUBERNETES_NEEDS else profile.unmet_need(need)
 
     # The frame of a run, in the order of the calls
 

@@ -19,7 +19,7 @@ from holdfast.faults.stop import StopMonitor
 from holdfast.kube.execution import ExecResult
 from holdfast.kube.locality import Resolve
 from holdfast.observer.observer import Observer, SingleObserver
-from holdfast.platforms.base import ConfigSnapshot, Platform
+from holdfast.platforms.base import KUBERNETES_NEEDS, ConfigSnapshot, Platform
 from holdfast.platforms.compose import credentials, networks
 from holdfast.platforms.compose.diagnostics import collect_diagnostics
 from holdfast.platforms.compose.docker import Docker, DockerError
@@ -206,7 +206,8 @@ class ComposePlatform(Platform):
 
     def begin_run(self, profiles: Mapping[str, Profile], scenarios: Sequence[Set[str]], run: str) -> None:
         del profiles, run
-        if optional.needed_by(scenarios, {optional.VEGETA: "needs.load_generator"}):
+        runnable = [tags for tags in scenarios if not _is_about_kubernetes(tags)]
+        if optional.needed_by(runnable, {optional.VEGETA: "needs.load_generator"}):
             optional.try_build(optional.VEGETA, lambda: build_vegeta(self.project), ProgressReporter())
         self.project.follow_health()
 
@@ -243,6 +244,11 @@ class ComposePlatform(Platform):
         if self._agent:
             self._agent.close()
             self._agent = None
+
+
+def _is_about_kubernetes(tags: Set[str]) -> bool:
+    """Return whether a scenario with these tags is always skipped on Compose."""
+    return any(f"needs.{need}" in tags for need in KUBERNETES_NEEDS - {"load_generator"})
 
 
 def _reject_loopback_websites(profile: Profile) -> None:
