@@ -4,12 +4,14 @@ import io
 import json
 import subprocess
 import tarfile
+from types import SimpleNamespace
 
 import pytest
 
 from holdfast.base.errors import Refusal
 from holdfast.platforms.compose import credentials, docker, networks, platform
 from holdfast.platforms.compose.docker import DockerError, NoSuchObject
+from holdfast.platforms.compose.faults import lifecycle
 from holdfast.platforms.compose.faults.disturbances import ContainersHung
 from holdfast.platforms.compose.faults.lifecycle import ContainersCrashed
 from holdfast.platforms.compose.project import Container, Project
@@ -36,6 +38,7 @@ class Daemon:
             "NetworkSettings": {},
         }
         self.files, self.volumes, self.own, self.bridge = {}, [], {}, {}
+        self.info = {}
 
     def require_daemon(self):
         return "29.0.0"
@@ -45,7 +48,7 @@ class Daemon:
             role = filters["label"][0].removeprefix("holdfast.dev/role=")
             return [self.web] if role == filters["label"][0] else self.own.get(role, [])
         responses = {"containers/abc/json": self.web, "volumes": {"Volumes": self.volumes}}
-        return {**responses, "networks/bridge": self.bridge}[path]
+        return {**responses, "networks/bridge": self.bridge, "info": self.info}[path]
 
     def download(self, _, /, path):
         if not path:
@@ -143,3 +146,31 @@ def test_a_missing_socket_is_not_a_missing_container(monkeypatch, message, is_go
     with pytest.raises(DockerError) as raised:
         docker.Docker().run("stop", "abc")
     assert isinstance(raised.value, NoSuchObject) == is_gone
+
+
+@pytest.mark.parametrize(("other_need", "built"), [("needs.growth", []), ("needs.web", ["vegeta"])])
+@pytest.mark.usefixtures("daemon")
+def test_vegeta_is_not_compiled_for_a_scenario_about_kubernetes(monkeypatch, other_need, built):
+    names = []
+    monkeypatch.setattr(platform.optional, "try_build", lambda name, *_: names.append(name))
+    monkeypatch.setattr(Project, "follow_health", lambda _: None)
+    compose, profile = shop()
+    compose.begin_run({"shop": profile}, [{"needs.load_generator", other_need}], "run")
+    assert names == built
+
+
+@pytest.mark.parametrize(("restarts", "started_after_s", "overrun_s"), [(1, 32, 30), (1, 1, 0), (4, 32, 0)])
+def test_a_slow_restart_is_dockers_delay_but_a_crash_loop_is_not(
+    daemon, monkeypatch, restarts, started_after_s, overrun_s
+):
+    clock = SimpleNamespace(now=lambda: 100.0)
+    monkeypatch.setattr(lifecycle, "SYSTEM_CLOCK", clock)
+    fault = ContainersCrashed("shop", ["shop-web-1"], 0.0)
+    fault.containers = [Container({**daemon.web, "RestartCount": 0})]
+    fault.inject(SimpleNamespace(project=Project(daemon, "shop")))
+
+    clock.now = lambda: 140.0
+    daemon.info["SystemTime"] = "2026-01-01T00:00:40Z"
+    daemon.web["RestartCount"] = restarts
+    daemon.web["State"]["StartedAt"] = f"2026-01-01T00:00:{started_after_s:02}Z"
+    assert fault.overrun_s == overrun_s

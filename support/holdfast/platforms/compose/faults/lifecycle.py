@@ -4,10 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass, field
+from datetime import datetime
 
 from hamcrest import equal_to
 
-from holdfast.base.waiting import Deadline
+from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
 from holdfast.faults import effects, means
 from holdfast.faults.intents import ByItself, Remedy
 from holdfast.faults.proof import FaultFailed, wait_for_evidence
@@ -21,6 +22,7 @@ from holdfast.platforms.compose.project import Container, Project
 
 _PROOF_S = 30.0  # for which a helper still answers after a crash
 _COMMAND_S = 60.0  # beyond the grace period
+_USUAL_RESTART_S = 2.0  # from a crash until a Docker that is not busy has started the container again
 
 
 @dataclass
@@ -37,6 +39,31 @@ class ContainersCrashed(HelperFault):
     ends_processes = True
 
     risks: Sequence[Finding] = ()  # why they will not come back
+    _project: Project | None = field(default=None, init=False, compare=False)
+    _killed_at: float = field(default=0.0, init=False, compare=False)  # on this machine's monotonic clock
+
+    @property
+    def overrun_s(self) -> float:
+        """How much longer than usual Docker took to start the last container again.
+
+        It is 0 unless each was restarted exactly once, because a crash loop is the service's own doing.
+        """
+        if self._project is None:
+            return 0.0
+        starts = []
+        for before in self.containers:
+            now = reverting.find_container(self._project, before.id)
+            if now is None or now.status != "running" or now.restarts != before.restarts + 1:
+                return 0.0
+            starts.append(now.started_at)
+        since_kill_s = SYSTEM_CLOCK.now() - self._killed_at
+        daemon_time = datetime.fromisoformat(self._project.docker.get("info")["SystemTime"])
+        since_start_s = (daemon_time - max(starts)).total_seconds()
+        return max(0.0, since_kill_s - since_start_s - _USUAL_RESTART_S)
+
+    def inject(self, owner: Owner) -> None:
+        super().inject(owner)
+        self._project, self._killed_at = owner.project, SYSTEM_CLOCK.now()
 
     def helper_for(self, project: Project, container: Container) -> Helper:
         plan = {
