@@ -100,9 +100,20 @@ class NetworkFaults(Protocol):
         """Build the fault that delays every packet that these instances send."""
 
     def disturb_calls(
-        self, profile: Profile, pods: Sequence[str], seconds: float, run: str, destination: Destination, delay_s: float
+        self,
+        profile: Profile,
+        pods: Sequence[str],
+        seconds: float,
+        run: str,
+        destination: Destination,
+        delay_s: float,
+        *,
+        cuts_one: bool = False,
     ) -> Fault:
-        """Build the fault that delays the answers to their calls to a dependency, or with 0 drops those calls."""
+        """Build the fault that delays the answers to their calls to a dependency, or with 0 drops those calls.
+
+        With `cuts_one`, it only resets the connection of one call in each pod.
+        """
 
 
 class LoadTest(Protocol):

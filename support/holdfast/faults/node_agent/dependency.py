@@ -35,12 +35,15 @@ class Destination:
     port: int = 0
     remedy: str = ""  # what else to try if no call is seen
 
-    def describe_fault(self, delay_s: float) -> str:
+    def describe_fault(self, delay_s: float, *, cuts_one: bool) -> str:
+        if cuts_one:
+            return f"one call to {self.name} is cut off"
         return f"{self.name} answers {delay_s:g} s late" if delay_s else f"{self.name} does not respond"
 
-    def plan(self, delay_s: float) -> Json:
+    def plan(self, delay_s: float, *, cuts_one: bool) -> Json:
         """Return the parameters with which the agent's program hits the calls."""
-        return {"endpoints": list(self.endpoints), "host": self.host, "port": self.port, "late": delay_s}
+        addresses = {"endpoints": list(self.endpoints), "host": self.host, "port": self.port}
+        return {**addresses, "late": delay_s, "cuts_one": cuts_one}
 
 
 @dataclass
@@ -53,11 +56,12 @@ class DependencyDisturbed(AgentFault):
 
     destination: Destination
     delay_s: float = 0.0
+    cuts_one: bool = False  # resets the connection of one call in each pod, and spares all others
     effect: ClassVar[str] = "dependency"
 
     @property
     def target(self) -> str:
-        return f"{self.pod_list_text} ({self.destination.describe_fault(self.delay_s)})"
+        return f"{self.pod_list_text} ({self.destination.describe_fault(self.delay_s, cuts_one=self.cuts_one)})"
 
     def plan_of(self, cluster: Cluster, pod: Json) -> Json:
         """Return the node agent's parameters for this pod's calls."""
@@ -65,7 +69,7 @@ class DependencyDisturbed(AgentFault):
         container = containers_without_sidecars(pod["spec"])[0]["name"]
         return network_plan(pod, witnesses=()) | {
             "container": status_of(pod, container).get("containerID", "").rpartition("/")[2],
-            **self.destination.plan(self.delay_s),
+            **self.destination.plan(self.delay_s, cuts_one=self.cuts_one),
         }
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:

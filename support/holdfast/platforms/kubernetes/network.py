@@ -94,10 +94,18 @@ class ClusterNetwork:
         return PacketsDelayed(JobSettings(run, profile.observer), profile.cluster.namespace, pods, seconds, delay_s)
 
     def disturb_calls(
-        self, profile: Profile, pods: Sequence[str], seconds: float, run: str, destination: Destination, delay_s: float
+        self,
+        profile: Profile,
+        pods: Sequence[str],
+        seconds: float,
+        run: str,
+        destination: Destination,
+        delay_s: float,
+        *,
+        cuts_one: bool = False,
     ) -> Fault:
         settings = JobSettings(run, profile.observer)
-        return DependencyDisturbed(settings, profile.cluster.namespace, pods, seconds, destination, delay_s)
+        return DependencyDisturbed(settings, profile.cluster.namespace, pods, seconds, destination, delay_s, cuts_one)
 
 
 def _services_in_profile(entry: WorkloadSection) -> set[str]:

@@ -13,13 +13,18 @@ from collections.abc import Iterator
 import pytest
 
 from holdfast.faults.node_agent.dependency import DependencyDisturbed, Destination
+from holdfast.faults.node_agent.program import kernel
+from holdfast.faults.node_agent.program.packet_queue import DelayQueue
 from holdfast.faults.proof import FaultFailed
 from support.tests.faults.node_agent.lab import JOB_SETTINGS, LONG_S, PATIENCE_S, Node, Pod, address, until
 from support.tests.faults.node_agent.packets import VERSIONS, Pods, connection, is_readable, passes
 
 
-def begin(node: Node, pods: list[Pod], destination: Destination, delay_s: float = 0.0) -> DependencyDisturbed:
-    fault = DependencyDisturbed(JOB_SETTINGS, "shop", [pod.name for pod in pods], LONG_S, destination, delay_s)
+def begin(
+    node: Node, pods: list[Pod], destination: Destination, delay_s: float = 0.0, *, cuts_one: bool = False
+) -> DependencyDisturbed:
+    names = [pod.name for pod in pods]
+    fault = DependencyDisturbed(JOB_SETTINGS, "shop", names, LONG_S, destination, delay_s, cuts_one)
     node.arm(fault)
     fault.inject(node.as_cluster())
     return fault
@@ -62,6 +67,33 @@ def test_a_slow_dependency_gets_the_call_and_its_answer_is_late(node: Node, pods
         assert arrives(far, near)
         assert time.monotonic() - started >= 0.5
     assert "are held for 0.5 s" in fault.verify_injected(node.as_cluster(), PATIENCE_S)
+
+
+@pytest.mark.parametrize("version", VERSIONS)
+def test_one_call_is_cut_off_and_the_next_one_passes(node: Node, pods: Pods, version: int) -> None:
+    destination = Destination("payments", [(address(pods.peer.number, version), 4432)])
+    fault = begin(node, [pods.victim], destination, cuts_one=True)
+    with connection(pods.victim, pods.peer, version, 4432) as (near, far):
+        with pytest.raises(FaultFailed, match="but sent nothing"):
+            fault.verify_injected(node.as_cluster(), 0.2)
+        near.send(b".")
+        with pytest.raises(ConnectionResetError):
+            near.recv(9)
+        assert not is_readable(far, 0.1)
+    assert "has reset the connection of one call" in fault.verify_injected(node.as_cluster(), PATIENCE_S)
+    with connection(pods.victim, pods.peer, version, 4432) as (near, far):
+        assert arrives(near, far)
+        assert arrives(far, near)
+
+
+@pytest.mark.usefixtures("node")
+def test_two_delays_in_one_network_get_a_queue_each() -> None:
+    """On Compose, the helpers of all faults have the same process id."""
+    with kernel.scratch_network():
+        first, second = DelayQueue(1), DelayQueue(1)
+    first.open()
+    second.open()
+    assert first.number != second.number
 
 
 @pytest.mark.parametrize("ending", [signal.SIGTERM, signal.SIGKILL])

@@ -1,4 +1,4 @@
-"""Drops one pod's TCP calls to a dependency, or delays their answers.
+"""Drops one pod's TCP calls to a dependency, delays their answers, or cuts one of them off.
 
 It never connects to the dependency, which may be a third party's. The proof is the count of the pod's own packets.
 """
@@ -23,7 +23,8 @@ _MAX_LISTED_ADDRESSES = 4
 class DependencyEffect:
     """Hits the calls to the plan's `endpoints`, and to `port` at every address that its `host` has or gets.
 
-    Answers are held for `late` seconds. If that is 0, no packet passes.
+    Answers are held for `late` seconds. If that is 0, no packet passes. With `cuts_one`, only the connection of the
+    next call is reset.
     """
 
     def __init__(self, name: str, plan: Mapping[str, Any]) -> None:
@@ -37,20 +38,22 @@ class DependencyEffect:
         self.doubt = ""
         with self._network.entered():
             self._delay = DelayQueue(plan["late"]) if plan["late"] else None
-            self._table = self._new_table()
+            self._table = nftables.CallTable(name)
 
-    def _new_table(self) -> nftables.CallTable:
-        return nftables.CallTable(self._name, self._delay.number if self._delay else None)
+    def _create(self, table: nftables.CallTable) -> None:
+        table.create_for(self._endpoints, self._delay.number if self._delay else None, cuts_one=self._plan["cuts_one"])
 
     def prepare(self) -> None:
         """Start to look the host up. Raise Impossible if the kernel lacks what the fault needs."""
         try:
             with kernel.scratch_network():
-                self._new_table().create_for(self._endpoints)
+                self._create(nftables.CallTable(self._name))
             if self._delay:
                 self._delay.open()
         except OSError as error:
             needed = "nftables, nft_compat, xt_NFQUEUE and nfnetlink_queue" if self._delay else "nftables"
+            if self._plan["cuts_one"]:
+                needed = "nftables, nft_numgen and nft_reject_inet"
             raise Impossible(f"the kernel of its node needs {needed} ({error.strerror})") from error
         if self._plan["host"]:
             resolver = PodResolver(self._network, self._plan["container"])
@@ -67,7 +70,7 @@ class DependencyEffect:
             self._look_up(resolver)
 
     def begin(self) -> None:
-        self._table.create_for(self._endpoints)
+        self._create(self._table)
         self._has_begun = True
 
     def tend(self) -> None:
@@ -93,6 +96,10 @@ class DependencyEffect:
             self.doubt = f"the name {self._plan['host']} does not resolve there"
         elif not sent:
             self.doubt = f"it sent no call to {listed}"
+        elif self._plan["cuts_one"]:
+            if self._table.packet_count(nftables.DROPPED):
+                return f"nftables has reset the connection of one call to {listed}"
+            self.doubt = f"it connected to {listed}, but sent nothing"
         elif not self._delay:
             return f"nftables has dropped {sent} packets of its calls to {listed}"
         elif self._delay.packet_count:

@@ -41,6 +41,7 @@ _NEWTABLE, _GETTABLE, _DELTABLE, _NEWCHAIN, _NEWRULE, _GETRULE = 0, 1, 2, 3, 6, 
 _OWNER = 2
 # Before conntrack and after NAT, so that a sidecar's redirection does not interfere and forwarded packets match too.
 _HOOKS = {"in": (0, -450), "out": (4, 450)}
+_OUTPUT_HOOK = {"out": (3, -450)}  # the kernel can reject a packet here, but not after routing
 _DEVICE = {"in": 4, "out": 5}  # these and the next two are keys of the `meta` expression
 _NFPROTO, _L4PROTO = 15, 16
 _NETWORK, _TRANSPORT = 1, 2
@@ -51,6 +52,7 @@ _SYN, _PUSH = 0x02, 0x08  # the flags of a new connection, and of the last packe
 _FIN = 0x01
 _LOOPBACK = struct.pack("I", 1)
 _RANDOM_RANGE = 10_000
+_WITH_TCP_RESET = 1
 
 
 class Table:
@@ -141,25 +143,29 @@ class Table:
 
 
 class CallTable(Table):
-    """A table that counts the TCP calls to some endpoints. It sends their answers to `queue`, or else drops both."""
+    """A table that counts the TCP calls to some endpoints, and disturbs them."""
 
-    def __init__(self, name: str, queue: int | None) -> None:
-        super().__init__(name)
-        self._queue = queue
+    def create_for(self, endpoints: Iterable[tuple[str, int]], queue: int | None, *, cuts_one: bool) -> None:
+        """Create the table for these IP addresses and ports, in one transaction.
 
-    def create_for(self, endpoints: Iterable[tuple[str, int]]) -> None:
-        """Create the table for these IP addresses and ports, in one transaction."""
-        content = [self._chain_message(direction, hook) for direction, hook in _HOOKS.items()]
-        content += [self._chain_message(CALLS), self._chain_message(_ANSWERS)]
+        It resets the connection of one call if `cuts_one`, or sends all answers to `queue`, or else drops every packet.
+        """
+        hooks = _HOOKS | _OUTPUT_HOOK if cuts_one else _HOOKS
+        content = [self._chain_message(direction, hook) for direction, hook in hooks.items()]
+        content += [self._chain_message(chain) for chain in (CALLS, _ANSWERS, DROPPED)]
         for direction, key in _DEVICE.items():
             content.append(self._rule_message(direction, _match_meta(key, _LOOPBACK), _verdict(_ACCEPT)))
         # An idle connection's keep-alive packets have neither flag. Its FIN gets PSH when Linux retries it.
         is_call = _match_any_flag(_SYN | _PUSH) + _match_no_flag(_FIN)
         content.append(self._rule_message(CALLS, is_call, _expression("counter")))
-        if self._queue is None:
+        if cuts_one:
+            content.append(self._rule_message(DROPPED, _expression("counter"), _expression("reject", _WITH_TCP_RESET)))
+            has_data = _match_any_flag(_PUSH) + _match_no_flag(_FIN)
+            content.append(self._rule_message(CALLS, has_data, _match_first_packet(), _verdict(_GOTO, DROPPED)))
+        elif queue is None:
             content.extend(self._rule_message(chain, _verdict(_DROP)) for chain in (CALLS, _ANSWERS))
         else:  # handshakes and acknowledgements stay fast, as those of a busy server do
-            content.append(self._rule_message(_ANSWERS, _match_any_flag(_PUSH), _send_to_queue(self._queue)))
+            content.append(self._rule_message(_ANSWERS, _match_any_flag(_PUSH), _send_to_queue(queue)))
         for endpoint in endpoints:
             content.extend(self._endpoint_rules(endpoint))
         self._create_with(content)
@@ -254,6 +260,12 @@ def _match_randomly(share: float) -> bytes:
     # The random number is converted to network byte order, because `cmp` compares bytes.
     drawn = _expression("numgen", 1, _RANDOM_RANGE, 1) + _expression("byteorder", 1, 1, 1, 4, 4)
     return drawn + _compare(struct.pack("!I", round(share * _RANDOM_RANGE)), _LESS)
+
+
+def _match_first_packet() -> bytes:
+    """Encode an nftables match on the first packet that reaches it, by numbering the packets from 0."""
+    modulus, in_sequence = 2**31, 0
+    return _expression("numgen", 1, modulus, in_sequence) + _compare(bytes(4))
 
 
 def _verdict(code: int, chain: str = "") -> bytes:

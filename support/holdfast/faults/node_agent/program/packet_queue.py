@@ -6,7 +6,7 @@ The queue belongs to its socket. When this process ends, the kernel discards wha
 from __future__ import annotations
 
 import contextlib
-import os
+import errno
 import socket
 import struct
 import time
@@ -22,20 +22,21 @@ _PACKET_HEADER, _VERDICT_HEADER = 1, 2
 _BIND, _COPY_METADATA, _ACCEPT = 1, 1, 1
 _PASS_WHEN_FULL, _NO_SEGMENTATION = 1, 4
 _MAX_PACKETS = 10_000
+_NUMBERS = range(0x8000, 0x8010)  # several faults may delay the calls of one pod, each with a queue of its own
 
 
 class DelayQueue:
     """A queue in the network namespace in which this object is created. A rule sends packets to its `number`."""
 
     def __init__(self, delay_s: float) -> None:
-        self.number = 0x8000 | os.getpid() & 0x7FFF  # two agents may work in one pod
+        self.number = _NUMBERS[0]
         self.packet_count = 0
         self._delay_s = delay_s
         self._held: deque[tuple[float, int]] = deque()  # when each packet is due, and its id
         self._netlink = Netlink(_NETFILTER)
 
     def open(self) -> None:
-        """Create the queue. Raise OSError if the kernel cannot."""
+        """Create the queue, and set `number` to the first one that is free. Raise OSError if the kernel cannot."""
         flags = _PASS_WHEN_FULL | _NO_SEGMENTATION
         settings = [
             attribute(_COMMAND, struct.pack("!BxH", _BIND, 0)),
@@ -44,7 +45,16 @@ class DelayQueue:
             attribute(_MASK, flags),
             attribute(_FLAGS, flags),
         ]
-        self._netlink.request(self._message(_CONFIG, *settings))
+        for number in _NUMBERS:
+            self.number = number
+            try:
+                self._netlink.request(self._message(_CONFIG, *settings))
+            except OSError as error:
+                is_taken = error.errno in (errno.EPERM, errno.EBUSY)
+                if not is_taken or number == _NUMBERS[-1]:
+                    raise
+            else:
+                return
 
     def release_due(self) -> None:
         """Let the packets pass that have waited for the whole delay."""

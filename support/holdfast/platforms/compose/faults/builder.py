@@ -159,10 +159,18 @@ class ProjectNetwork:
         return _as_fault(ContainersDelayed(self.project.name, pods, seconds, delay_s, self._neighbours(pods)))
 
     def disturb_calls(
-        self, profile: Profile, pods: Sequence[str], seconds: float, run: str, destination: Destination, delay_s: float
+        self,
+        profile: Profile,
+        pods: Sequence[str],
+        seconds: float,
+        run: str,
+        destination: Destination,
+        delay_s: float,
+        *,
+        cuts_one: bool = False,
     ) -> Fault:
         del profile, run
-        return _as_fault(CallsDisturbed(self.project.name, pods, seconds, destination, delay_s))
+        return _as_fault(CallsDisturbed(self.project.name, pods, seconds, destination, delay_s, cuts_one))
 
     def _rules_for_published_ports(self, profile: Profile, names: Sequence[str], rules: Sequence[Json]) -> list[Json]:
         """Return the rules that extend a cut from some containers' addresses to the route through Docker's host."""

@@ -166,13 +166,14 @@ class CallsDisturbed(_NetworkFault):
 
     destination: Destination
     delay_s: float = 0.0
+    cuts_one: bool = False  # resets the connection of one call in each container, and spares all others
 
     @property
     def target(self) -> str:
-        return f"{super().target} ({self.destination.describe_fault(self.delay_s)})"
+        return f"{super().target} ({self.destination.describe_fault(self.delay_s, cuts_one=self.cuts_one)})"
 
     def helper_for(self, project: Project, container: Container) -> Helper:
-        plan = {"effect": "dependency", **self.destination.plan(self.delay_s)}
+        plan = {"effect": "dependency", **self.destination.plan(self.delay_s, cuts_one=self.cuts_one)}
         return self._network_helper(project, container, plan)
 
     def verify_injected(self, owner: Owner, within: float) -> str:
