@@ -471,7 +471,7 @@ document:
     logs followed during the load: [HD-401]
   5 chaos:
     inventory service stopped, page opened, service started: [HD-341]
-    network delay of 500 ms added and removed: {ids: [HD-243], how: by the fault proxy in place of tc}
+    network delay of 500 ms added and removed: {ids: [HD-243], how: "by nftables or the fault proxy, in place of tc"}
   6 observability:
     "metrics on ports 8000, 8001 and 8002": [HD-381]
     structured logs with error, warn and correlation: [HD-401]

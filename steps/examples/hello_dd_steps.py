@@ -8,6 +8,7 @@ from holdfast import Context, Duration, ScenarioFaults, expect, given, then, whe
 from holdfast_examples.common.binding import sales
 from holdfast_examples.common.binding.rejections import is_rejected_because
 from holdfast_examples.hello_dd.binding import (
+    calls,
     health,
     metrics,
     mixed_traffic,
@@ -254,6 +255,26 @@ def report_has_failed_with_error(context: Context, limit: Duration) -> None:
 def health_checks_simulate_failures(context: Context, number: int) -> None:
     """Send this many health checks with a simulated failure to each pod at once, with the profile's token if any."""
     health.simulate_at_every_pod(context.world, number)
+
+
+@when("the gateway gets the answers of the {service:Part} {late:Duration} late for {span:Duration}", hits=calls.hits)
+def gateway_gets_answers_late(context: Context, service: str, late: Duration, span: Duration) -> None:
+    """Hold the service's answers back in each pod of the gateway, as a slow network would. Traffic continues."""
+    calls.delay_answers(context.world, service, late, span)
+
+
+@when(
+    "the gateway gets the answers of the {service:Part} {late:Duration} late for up to {span:Duration}", hits=calls.hits
+)
+def gateway_gets_answers_late_until_judged(context: Context, service: str, late: Duration, span: Duration) -> None:
+    """Hold the service's answers back. This ends after that time, or once a later step has checked its effect."""
+    calls.delay_answers(context.world, service, late, span, up_to=True)
+
+
+@when("each pod of the gateway has one call to the {service:Part} cut off", hits=calls.hits)
+def gateway_has_one_call_cut_off(context: Context, service: str) -> None:
+    """Reset the connection of the next call to the service, before the service gets it. Traffic continues."""
+    calls.cut_one_call(context.world, service)
 
 
 @when("a caller {staff:Staff} the right token simulates a failure of the stock service")

@@ -100,3 +100,15 @@ Feature: Product pages
       When the price service fails for up to 20 seconds
       And a customer checks 8 products at once
       Then the right stock is shown, and the other value is marked as missing
+
+  Rule: A customer waits only for the slower of the two services
+
+    @HD-122 @disruptive @needs.node_agent @needs.destructive @id.620
+    Scenario: A page is late only once when the answers of both services are late
+      Given a product is in stock
+      And customers are looking at goods
+      When the gateway gets the answers of the stock service 400 milliseconds late for up to 60 seconds
+      And the gateway gets the answers of the price service 400 milliseconds late for up to 60 seconds
+      And a customer opens the page of the product
+      Then the right stock and price are shown
+      And every answer comes within 650 milliseconds

@@ -92,3 +92,20 @@ Feature: Failing and slow services
       And a customer opens the page of the product
       Then every answer comes within 2 seconds
       And the right stock is shown, and the other value is marked as missing
+
+  Rule: Trouble in the gateway's own network breaks no page
+
+    @HD-243 @disruptive @needs.node_agent @needs.destructive @id.621
+    Scenario: Pages are half a second slower while the answers of the stock service are half a second late
+      Given customers are looking at goods
+      When the gateway gets the answers of the stock service 500 milliseconds late for 15 seconds
+      Then customers waited between 450 milliseconds and 750 milliseconds longer during the failure
+      And no requests fail
+
+    @HD-261 @disruptive @needs.node_agent @needs.destructive @id.622
+    Scenario: No page lacks its price when the connection breaks during one call
+      A page without its price counts as a failed request, so the gateway must repeat the call.
+
+      Given customers are looking at goods
+      When each pod of the gateway has one call to the price service cut off
+      Then no requests fail

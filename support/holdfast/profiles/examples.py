@@ -70,10 +70,14 @@ def _as_service(entry: dict[str, Any]) -> dict[str, Any]:
 
 
 def _merge(value: Any, difference: Any) -> Any:
-    """Apply a JSON merge patch: mappings are merged, None removes a key, and anything else replaces the value."""
+    """Apply a JSON merge patch: mappings are merged, None removes a key, and anything else replaces the value.
+
+    A key that the profile sets to null is switched off, and stays so.
+    """
     if difference == {}:
         return value
     if not (isinstance(value, dict) and isinstance(difference, dict)):
         return difference
-    merged = value | {key: _merge(value.get(key), change) for key, change in difference.items()}
+    switched_off = {key: None for key, item in value.items() if item is None}
+    merged = value | {key: _merge(value.get(key), change) for key, change in difference.items()} | switched_off
     return {key: item for key, item in merged.items() if item is not None}

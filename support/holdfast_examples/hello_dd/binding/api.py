@@ -73,8 +73,8 @@ def _staff_headers(token: str) -> Mapping[str, str]:
 
 
 def get_stock(product: str) -> HttpRequest:
-    """Build the request that reads a product from the stock service."""
-    return HttpRequest("GET", f"/api/v1/products/{product}")
+    """Build the request that reads a product's stock. The real product resource lacks the reserved pieces."""
+    return HttpRequest("GET", f"/api/v1/products/{product}/stock")
 
 
 def get_price(product: str) -> HttpRequest:

@@ -119,4 +119,6 @@ def require_product_field(service: str, product_id: str, response: HttpResponse,
     reason = f"the response has no {field}" if response.status == 200 else response.describe_error()
     headline = f"the product {product_id} could not be read from the {service}: {reason}"
     remedy = f"In own.products, list only products for which GET {response.path} returns {field}."
+    if not response.status:
+        remedy = f"Start the {service}, or correct its `service` and `port` in the profile."
     raise Unknown(Explanation(headline, remedies=[remedy]))

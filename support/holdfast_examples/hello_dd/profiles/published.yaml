@@ -10,8 +10,11 @@ web:
   store: {url: "http://api-gateway:8000", workloads: [gateway]}
 # With the example's proxy between the gateway and the two services:
 # fault_proxy: {routes: {stock service: 8001, price service: 8002}}
+# On Kubernetes, the scenarios that delay or cut the gateway's calls need a privileged pod:
+# allow: {node_agent: "<why this is acceptable here>"}
 own:
   products: [123, 456, 789, 101, 202, 303, 404, 505]   # each run permanently uses up a few pieces
+  failure_token: null                                  # anybody may simulate a failure
   new_products: false
   store_tables: false
   order_look_up: false

@@ -134,6 +134,15 @@
   steps:
     - patch: {kind: configmap, name: hello-dd-settings, body: {data: {RETRY_ATTEMPTS: "8"}}}
   restart: [Deployment/api-gateway]
+- id: HD-S-38
+  kind: live
+  change: "ConfigMap hello-dd-settings RETRY_ATTEMPTS=1 for api-gateway"
+  must_fail: [HD-261]
+  named_cause: "less than 2 calls to the price service"
+  origin: published design
+  steps:
+    - patch: {kind: configmap, name: hello-dd-settings, body: {data: {RETRY_ATTEMPTS: "1"}}}
+  restart: [Deployment/api-gateway]
 - id: HD-S-22
   kind: switch
   change: "reserve-twice: the stock service reserves again when a reservation is repeated"

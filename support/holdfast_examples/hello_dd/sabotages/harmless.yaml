@@ -32,11 +32,18 @@
   restart: [Deployment/api-gateway, Deployment/inventory-service, Deployment/pricing-service, Deployment/gateway-worker]
 - id: HD-H-05
   kind: live
-  change: "DOCUMENTED_ONLY: no route or token that the team's document lacks, and the profile says so"
+  change: "DOCUMENTED_ONLY: no route, token or proxy that the team's document lacks, and the profile says so"
   must_fail: []
   profile: support/holdfast_examples/hello_dd/profiles/published.yaml
   steps:
-    - patch: {kind: configmap, name: hello-dd-settings, body: {data: {DOCUMENTED_ONLY: "true"}}}
+    - patch:
+        kind: configmap
+        name: hello-dd-settings
+        body:
+          data:
+            DOCUMENTED_ONLY: "true"
+            INVENTORY_SERVICE_URL: http://inventory-service:8001
+            PRICING_SERVICE_URL: http://pricing-service:8002
   restart: [Deployment/api-gateway, Deployment/inventory-service, Deployment/pricing-service, Deployment/gateway-worker]
 # For the promises of any website (features/web).
 - id: WB-H-01

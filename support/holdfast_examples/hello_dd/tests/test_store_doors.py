@@ -24,11 +24,13 @@ from holdfast_examples.common.binding.sales import costs
 from holdfast_examples.common.tests.scenario_coverage import promises_by_coverage, published, scenarios
 from holdfast_examples.hello_dd.binding import (
     api,
+    calls,
     customers,
     health,
     mixed_traffic,
     orders,
     pages,
+    products,
     reasons,
     reports,
     request_numbers,
@@ -109,7 +111,7 @@ def with_product(world: World) -> World:
 def test_documented_only_removes_the_extra_routes(documented: Store) -> None:
     stock, price = (DirectClient(documented.programs[name].url) for name in ("inventory", "pricing"))
     assert stock.ask(api.add_product("acc-1", 1)).status == price.ask(api.set_price("123", "1.00")).status == 405
-    assert stock.ask(api.set_stock("123", 1)).status == 404
+    assert stock.ask(api.set_stock("123", 1)).status == 405
     assert (
         documented.customer.get(f"/api/v1/orders/{documented.order({'505': 1}).json()['orderId']}").status_code == 404
     )
@@ -162,6 +164,39 @@ def test_a_nonexistent_product_is_reported_as_a_profile_error(begin: Begin) -> N
         store_of(begin(products=["999"])).in_stock()
 
 
+def test_a_service_that_does_not_respond_is_not_blamed_on_the_listed_products() -> None:
+    with pytest.raises(Unknown) as unknown:
+        products.require_product_field(PRICE, "123", HttpResponse("GET", "/", 0, "", {}, 0.0), "basePrice")
+    assert "Start the price service" in str(unknown.value)
+    assert "own.products" not in str(unknown.value)
+
+
+def test_the_stock_is_read_where_the_real_service_tells_the_reserved_pieces(documented: Store) -> None:
+    response = DirectClient(documented.programs["inventory"].url).ask(api.get_stock("404"))
+    assert response.path == "/api/v1/products/404/stock"
+    assert [response.json_field(name) for name in ("stockLevel", "reservedStock")] == [30, 0]
+
+
+@pytest.mark.parametrize(("has_proxy", "called"), [(False, PRICE), (True, "fault-proxy:8002")])
+def test_a_call_is_cut_off_at_the_address_that_the_gateway_calls(
+    monkeypatch: pytest.MonkeyPatch, has_proxy: bool, called: str
+) -> None:
+    injected = []
+    network = fake(
+        destination=lambda _, name: name,
+        disturb_calls=lambda _, pods, *arguments, cuts_one: (pods, arguments[2], cuts_one),
+    )
+    monkeypatch.setattr(calls, "network_of", lambda _: network)
+    monkeypatch.setattr(calls, "inject_timed_fault", lambda _, begin: begin())
+    monkeypatch.setattr(calls, "inject", lambda _, fault, __: injected.append(fault))
+    profile = load_profile("hello-dd") if has_proxy else PUBLISHED
+    system = fake(profile=profile, run="r1", parts=fake(ready_pods=lambda part: [fake(name=f"{part}-1")]))
+    calls.cut_one_call(fake(installation=system, find_traffic=fake), PRICE)
+    assert injected == [(["gateway-1"], called, True)]
+    with pytest.raises(Unknown, match="needs traffic"):
+        calls.cut_one_call(fake(installation=system, find_traffic=lambda: None), PRICE)
+
+
 def test_scenarios_take_turns_with_the_fixed_products(begin: Begin) -> None:
     first, second = with_product(begin()), threading.Thread(target=with_product, args=[begin()])
     second.start()
@@ -211,9 +246,16 @@ def test_scenarios_that_parse_json_logs_are_tagged() -> None:
     assert all("needs.own.store_telemetry" in tags for tags in reading)
 
 
+@pytest.mark.parametrize("platform", ["compose", "auto"])
+def test_the_template_has_no_token_on_any_platform(monkeypatch: pytest.MonkeyPatch, platform: str) -> None:
+    monkeypatch.setenv("HOLDFAST_PLATFORM", platform)
+    assert published("hello-dd").unmet_need("own.failure_token")
+    assert not load_profile("hello-dd").unmet_need("own.failure_token")
+
+
 def test_the_number_of_promises_that_run_with_each_profile() -> None:
     example = load_profile("hello-dd")
     assert tuple(map(len, promises_by_coverage(example))) == (32, 0, 0)
-    assert tuple(map(len, promises_by_coverage(PUBLISHED))) == (5, 15, 12)
+    assert tuple(map(len, promises_by_coverage(PUBLISHED))) == (5, 18, 9)
     with_proxy = PUBLISHED.model_copy(update={"fault_proxy": example.fault_proxy, "traces": example.traces})
     assert tuple(map(len, promises_by_coverage(with_proxy))) == (16, 12, 4)

@@ -259,6 +259,7 @@ def main() -> None:
         Route("/api/v1/products", stock.add, methods=["POST"]),
         Route("/api/v1/products/bulk", stock.get_products, methods=["POST"]),
         Route("/api/v1/products/{product_id}", stock.get_product),
+        Route("/api/v1/products/{product_id}/stock", stock.get_product),
         Route("/api/v1/products/{product_id}/stock", stock.set_stock_level, methods=["PUT"]),
         Route("/api/v1/stock/reserve", stock.reserve, methods=["POST"]),
         Route("/api/v1/stock/release", stock.release, methods=["POST"]),
