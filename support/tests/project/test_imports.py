@@ -94,6 +94,7 @@ _MAY_USE_INTERNALS = (
     "holdfast_examples/common/binding/shared_faults.py",
     "holdfast_examples/common/binding/stores.py",
     "holdfast_examples/common/binding/telemetry.py",
+    "holdfast_examples/hello_dd/binding/calls.py",
     "holdfast_examples/hello_dd/binding/load.py",
     "holdfast_examples/jewelry_shop/binding/background/child_killed.py",
     "holdfast_examples/jewelry_shop/binding/reconnection.py",
