@@ -59,7 +59,12 @@ def find_self_inflicted_failures(journal: Journal, since: float, until: float = 
     earliest = min([since, *(phase.start - _BACKOFF_DELAY_S for phase in phases if phase.start <= since)])
     with_earlier = []
     for attempt in journal.attempts():
-        if attempt.finished and attempt.end >= earliest and attempt.start < until and attempt.probe not in journal.unguarded:
+        if (
+            attempt.finished
+            and attempt.end >= earliest
+            and attempt.start < until
+            and attempt.probe not in journal.unguarded
+        ):
             with_earlier.append(attempt)
     with_earlier.sort(key=start_time)
     attempts = _started_between(with_earlier, since, inf)
