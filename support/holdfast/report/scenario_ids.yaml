@@ -2916,3 +2916,23 @@
       when:
       - every pod of the simulator is stopped for up to 30 seconds
       - the operator submits the form
+- feature: Product pages
+  rule: A customer waits only for the slower of the two services
+  scenarios:
+    id.620:
+      name: A page is late only once when the answers of both services are late
+      when:
+      - the gateway gets the answers of the stock service 400 milliseconds late for up to 60 seconds
+      - the gateway gets the answers of the price service 400 milliseconds late for up to 60 seconds
+      - a customer opens the page of the product
+- feature: Failing and slow services
+  rule: Trouble in the gateway's own network breaks no page
+  scenarios:
+    id.621:
+      name: Pages are half a second slower while the answers of the stock service are half a second late
+      when:
+      - the gateway gets the answers of the stock service 500 milliseconds late for 15 seconds
+    id.622:
+      name: No page lacks its price when the connection breaks during one call
+      when:
+      - each pod of the gateway has one call to the price service cut off

@@ -18,6 +18,9 @@ WITHOUT_PROXY = (
     "After ten simulated failures the stock service gets a pause",
     "The form for a cluster that cannot be reached is accepted once the cluster service is back",
     "The form for a simulation is accepted once the simulator is back",
+    "A page is late only once when the answers of both services are late",
+    "Pages are half a second slower while the answers of the stock service are half a second late",
+    "No page lacks its price when the connection breaks during one call",
 )
 
 
