@@ -13,7 +13,7 @@ from holdfast_examples.persys_cloud.binding.cloud import cloud_of
 
 @when("a caller sends {message:Message}")
 def caller_sends(context: Context, message: Callable[[World], InvalidRequests]) -> None:
-    """Send an invalid message that is signed with the shared key, and then a valid one for comparison."""
+    """Send a message that an agent or a scheduler must reject, and then a valid one for comparison."""
     context.world.things.put(message(context.world))
 
 
@@ -81,3 +81,9 @@ def github_was_asked_once(context: Context) -> None:
 def answers_hold_no_secret(context: Context) -> None:
     """No secret appears, in any encoding, in the scenario's responses or on the status pages."""
     github.assert_no_secret_in_responses(context.world)
+
+
+@then("each refusal is logged within {limit:Duration}")
+def refusals_are_logged(context: Context, limit: Duration) -> None:
+    """The component that rejected the requests has logged a failed authentication for each, in any format."""
+    rejected_requests.assert_rejections_logged(context.world, limit)

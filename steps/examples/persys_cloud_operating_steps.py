@@ -240,3 +240,15 @@ def metric_series_do_not_grow(context: Context) -> None:
 def logs_show_order_history(context: Context, limit: Duration) -> None:
     """The logs show each stage from scheduling to repair, in sequence, under the order's ID."""
     order_logs.assert_events_logged_in_order(context.world, limit)
+
+
+@then("every part has metrics, and those of gateway and scheduler count these orders")
+def orders_are_counted(context: Context) -> None:
+    """Every component exports metrics, and the request counters for the orders' path rose by exactly their number."""
+    metric_checks.assert_orders_counted(context.world)
+
+
+@then("gateway, scheduler and agent have logged the order within {limit:Duration}")
+def order_is_logged(context: Context, limit: Duration) -> None:
+    """The gateway's log has the request's path, and the logs of scheduler and agent have the workload's id."""
+    order_logs.assert_order_logged(context.world, limit)

@@ -18,6 +18,7 @@ from holdfast_examples.persys_cloud.binding.workloads import (
     ordering,
     retries,
     status_history,
+    workload_list,
     workload_state,
 )
 from holdfast_examples.persys_cloud.binding.workloads.kinds import OrderFactory
@@ -99,7 +100,7 @@ def faulty_orders_are_sent(context: Context, span: Duration) -> None:
 @then("every workload runs exactly once within {limit:Duration}")
 @then("the web server runs exactly once within {limit:Duration}")
 def every_workload_runs(context: Context, limit: Duration) -> None:
-    """Each workload that should be running responds, is shown as running, and exists only on its assigned server."""
+    """Each workload that should be running responds, only on its server. With `answer_fields`, its status agrees."""
     workload_state.assert_all_running(context.world, limit)
 
 
@@ -226,3 +227,15 @@ def hidden_commands_are_harmless(context: Context) -> None:
 def surplus_orders_are_refused(context: Context, reason: str) -> None:
     """The orders beyond the servers' capacity were all rejected, for this reason."""
     rejections.assert_rejected_because(context.world, reason)
+
+
+@then("the answer contains the id of the workload")
+def id_is_returned(context: Context) -> None:
+    """The response to the order contains the workload's id, in any field."""
+    ordering.assert_id_returned(context.world)
+
+
+@then("the list of workloads shows {fact:Listed} within {limit:Duration}")
+def list_shows(context: Context, fact: workload_list.ListedFact, limit: Duration) -> None:
+    """The workload's entry in the gateway's list shows this in time."""
+    workload_list.assert_listed(context.world, fact, limit)

@@ -38,3 +38,17 @@ Feature: Monitoring and logs of the cloud
       When a customer orders a workload with a secret and signs in, while strangers send forged requests
       Then no password and no other secret can be read in the logs
       And no answer contains a secret of the platform or of GitHub
+
+  Rule: Orders leave a trace in metrics and logs of any format
+
+    @PC-801 @serial @id.520
+    Scenario: Every part has metrics, and orders are counted
+      Given the metrics of all parts have been read
+      When customers order 3 web servers one after the other
+      Then every part has metrics, and those of gateway and scheduler count these orders
+
+    @PC-802 @serial @id.521
+    Scenario: Every part logs an order that it handles
+      When a customer orders a web server
+      Then every workload runs exactly once within 10 seconds
+      And gateway, scheduler and agent have logged the order within 5 seconds

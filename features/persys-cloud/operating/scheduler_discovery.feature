@@ -93,3 +93,9 @@ Feature: Finding the schedulers
       Then orders during the failure were refused with the reason
       And every order had an answer within 5 seconds
       And no pod of the gateway has restarted
+
+    @failover @PC-306 @disruptive @needs.destructive @id.522
+    Scenario: A gateway that starts while the DNS server is down uses the configured address
+      When the DNS server is stopped
+      And every gateway is replaced, one after the other
+      Then every gateway uses the configured address within 7 seconds

@@ -140,3 +140,35 @@ Feature: Trusted connections
       Then the request is refused because the command was used before, or was not signed just now
       And nothing stored has changed
       And a correct request of the same kind is accepted
+
+  Rule: Strangers are refused, and the log shows it
+
+    @PC-201 @PC-213 @serial @id.523
+    Scenario Outline: The gateway refuses and logs an order with <credentials>
+      When a stranger orders at the gateway with <credentials>
+      Then the request is refused because the certificate is not valid
+      And each refusal is logged within 2 seconds
+      And nothing stored has changed
+      And a correct request of the same kind is accepted
+
+      Examples: Missing or invalid certificates
+        | credentials                        |
+        | no certificate                     |
+        | a certificate of another authority |
+        | an expired certificate             |
+
+    @PC-203 @PC-213 @serial @id.524
+    Scenario: A scheduler refuses and logs an order without a certificate
+      When a stranger orders directly at a scheduler with no certificate
+      Then the request is refused because the certificate is not valid
+      And each refusal is logged within 2 seconds
+      And nothing stored has changed
+      And a correct request of the same kind is accepted
+
+    @PC-205 @PC-213 @serial @id.525
+    Scenario: An agent refuses and logs commands that no scheduler has signed
+      When a caller sends an agent one unsigned command, and one with a stranger's key
+      Then each of these requests is refused because the signature is not valid
+      And each refusal is logged within 2 seconds
+      And nothing stored has changed
+      And a correct request of the same kind is accepted

@@ -59,3 +59,23 @@ Feature: Room on the servers
       Then the new server is registered with its size and labels within 10 seconds after its start
       And the new server runs a workload within 15 seconds after its start
       And no order is lost, duplicated, or carried out although it was refused
+
+    @PC-654 @serial @id.526
+    Scenario: Ten equal workloads are spread over all servers
+      When customers order 10 web servers one after the other
+      Then every workload runs exactly once within 60 seconds
+      And the fullest server has at most 4 workloads more than the emptiest
+
+  Rule: An order that fits no server changes nothing
+
+    @PC-651 @id.527
+    Scenario: An order for a label that no server has is refused
+      When a customer orders a workload that needs a label that no server has
+      Then the request is refused because no server has what the workload needs
+      And nothing stored has changed
+
+    @PC-652 @id.528
+    Scenario: An order for more memory than any server has is refused
+      When a customer orders a workload that needs more memory than any server has
+      Then the request is refused because no server has what the workload needs
+      And nothing stored has changed

@@ -49,3 +49,9 @@ Feature: Signing in with GitHub
         | a forged sign-in              |
         | a sign-in without a signature |
         | a sign-in of another issuer   |
+
+    @PC-222 @PC-213 @serial @id.529
+    Scenario: A customer who has not signed in sees no repositories
+      When a customer asks for the repositories without a token, and with a self-made one
+      Then each of these requests is refused because nobody is signed in
+      And each refusal is logged within 2 seconds

@@ -88,3 +88,20 @@ Feature: Ordering workloads
       When a customer tries to see, start and remove workloads that are not there
       Then each of these requests is refused because there is no such workload
       And nothing stored has changed
+
+  Rule: Customers can order every kind of workload, and learn its id
+
+    @PC-111 @id.530
+    Scenario: The answer to an order names the workload
+      When a customer orders a web server
+      Then the answer contains the id of the workload
+
+    @PC-119 @id.531
+    Scenario Outline: An order for <an application> is carried out
+      When a customer orders <an application>
+      Then every workload runs exactly once within 60 seconds
+
+      Examples: Applications
+        | an application                  |
+        | the services of a compose file  |
+        | the main branch of a repository |

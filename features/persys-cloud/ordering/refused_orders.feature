@@ -39,3 +39,21 @@ Feature: Refused orders
     Scenario: Commands that are hidden in an order are not executed on a server
       When a customer hides commands in every text field of an order
       Then none of these commands was run on the platform's own servers
+
+  Rule: The simplest mistakes are named
+
+    @PC-601 @id.532
+    Scenario Outline: An order with <mistake> is refused, and leaves nothing behind
+      When a customer sends one order for each of these mistakes:
+        | mistake   |
+        | <mistake> |
+      Then the request is refused because it contains a mistake
+      And each refusal names the field with the mistake
+      And nothing stored has changed
+      But a correct request of the same kind is accepted
+
+      Examples: Mistakes
+        | mistake         |
+        | no name         |
+        | no image        |
+        | an unknown kind |

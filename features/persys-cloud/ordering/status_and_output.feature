@@ -44,3 +44,16 @@ Feature: Status and output of workloads
       And every workload runs exactly once within 60 seconds
       And the jobs are shown as completed within 90 seconds
       And the status showed every change on the server within 10 seconds, and never too early
+
+  Rule: A platform that looks at its servers once a minute shows the truth after that minute
+
+    @PC-114 @slow @id.533
+    Scenario: A running web server is shown as running
+      Given a web server is running
+      Then the web server is shown as running within 90 seconds
+
+    @PC-401 @PC-404 @PC-114 @slow @id.534
+    Scenario: A long job is accepted at once, and its end and output are shown
+      When a customer orders a job that runs for 20 seconds
+      Then every answer comes within 2 seconds
+      And the list of workloads shows the end and the output of the job within 100 seconds

@@ -83,3 +83,22 @@ Feature: Outages and updates of the cloud
       When a new version of the scheduler is deployed
       Then the deployment is complete within 2 minutes
       And no requests fail
+
+  Rule: No order is lost while one part cannot reach the next
+
+    @self-healing @PC-509 @disruptive @id.535
+    Scenario: No order is lost or duplicated while an agent hangs
+      Given a web server is running
+      And customers are ordering workloads
+      When the agent of this server hangs for 10 seconds
+      Then every order that was accepted so far runs within 20 seconds after the failure has ended
+      And every order had an answer within 5 seconds
+      And no order is lost, duplicated, or carried out although it was refused
+
+    @self-healing @PC-621 @disruptive @needs.destructive @id.536
+    Scenario: Customers have an answer in time while the gateway cannot reach the schedulers
+      Given customers are ordering workloads
+      When every pod of the gateway is cut off from the scheduler for 10 seconds
+      Then customers are served again within 10 seconds after the failure has ended
+      And no order is lost, duplicated, or carried out although it was refused
+      And every order had an answer within 5 seconds

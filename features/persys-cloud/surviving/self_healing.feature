@@ -101,3 +101,26 @@ Feature: Self-healing workloads
       And for 20 seconds the failed workload is not tried again
       When the customer starts the failed workload
       Then the failed workload is tried again within 15 seconds
+
+    @PC-505 @slow @id.537
+    Scenario: A missing image is shown, and holds up no other workload
+      When a customer orders an image that does not exist
+      And another customer orders a web server
+      Then the web server runs exactly once within 10 seconds
+      And the list of workloads shows that the first order cannot run within 90 seconds
+
+  Rule: A platform that repairs every two minutes brings a lost workload back after that time
+
+    @PC-501 @PC-503 @PC-506 @slow @id.538
+    Scenario Outline: A workload that was <stopped or deleted> is repaired in the next cycle, and no other
+      Given workloads are running on every server
+      And this server runs a program with a similar name that the platform did not start
+      When the web server is <stopped or deleted> on its server
+      Then every workload runs exactly once within 150 seconds
+      And the list of workloads shows a successful repair of the web server within 160 seconds
+      And for 2 seconds the other workloads are not disturbed
+
+      Examples: Losses
+        | stopped or deleted |
+        | stopped            |
+        | deleted            |

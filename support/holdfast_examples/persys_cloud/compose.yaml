@@ -101,4 +101,4 @@ volumes:
 # Where the profile differs from profile.yaml.
 x-profile:
   workloads: {agent: {service: [persys-agent-0, persys-agent-1]}}
-  own: {agent_secret: prow-scheduler/AGENT_SECRET, token_key: api-gateway/JWT_KEY}
+  own: {agent_secret: prow-scheduler/AGENT_SECRET, token_key: api-gateway/JWT_KEY, dns_port: 1053}

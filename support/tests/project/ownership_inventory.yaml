@@ -303,13 +303,13 @@ holdfast_examples/persys_cloud/binding/access/decoys.py:
   operations: .delete
   random name: records that the scenario has created
 holdfast_examples/persys_cloud/binding/cloud.py:
-  operations: .delete, .delete, .delete, .delete_volume, DELETE, DELETE
+  operations: .delete, .delete, .delete, .delete_volume, DELETE
   random name: records that the scenario has created
 holdfast_examples/persys_cloud/binding/engines.py:
   operations: DELETE, DELETE
   caller: the client of the system
 holdfast_examples/persys_cloud/binding/operating/leaks.py:
-  operations: DELETE
+  operations: .delete, .delete, DELETE
   random name: records that the scenario has created
 holdfast_examples/persys_cloud/binding/operating/performance.py:
   operations: DELETE, DELETE, PUT

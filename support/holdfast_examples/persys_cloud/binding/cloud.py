@@ -14,7 +14,7 @@ from functools import cached_property
 from typing import Any
 from urllib.parse import urlsplit
 
-from holdfast import HttpResponse, Installation, Pod, Unknown, World
+from holdfast import HttpResponse, Installation, Pod, Skipped, Unknown, World
 from holdfast.plugin.checks import RejectionReason
 from holdfast.plugin.traffic import Leftover
 from holdfast_examples.common.binding import telemetry
@@ -22,18 +22,21 @@ from holdfast_examples.common.binding.capabilities import require_capabilities
 from holdfast_examples.persys_cloud.binding import tls_requests
 from holdfast_examples.persys_cloud.binding.checks import CloudCheck, parse_timestamp
 from holdfast_examples.persys_cloud.binding.engines import Engines
-from holdfast_examples.persys_cloud.binding.reasons import REASONS
+from holdfast_examples.persys_cloud.binding.reasons import REASONS, without_error_codes
 from holdfast_examples.persys_cloud.binding.records import NODES, WORKLOADS, EtcdRecords, Record
 from holdfast_examples.persys_cloud.binding.settings import AGENT, DATABASE, GATEWAY, GITHUB, SCHEDULER, CloudSettings
 from holdfast_examples.persys_cloud.binding.tls_requests import RESPONSE_TIMEOUT_S, EndpointRequest, TlsEndpoint
 
 TEST_WORKLOAD_PREFIX = "hf-"  # id prefix of holdfast's workloads
+ORDER_NAME = "acceptance-test"  # the published product's agent cannot start a workload with a space in its name
 FAKE_SERVER_PREFIX = "t-"  # id prefix of holdfast's fake servers
 RUNNING, STOPPED, COMPLETED, FAILED, GONE = "Running", "Stopped", "Completed", "Failed", "gone"
 STALE_SCHEDULER = "the gateway keeps calling a scheduler that no longer exists"
+_TEST_WORKLOAD_ID = re.compile(TEST_WORKLOAD_PREFIX + r"[0-9a-f]{8}-\d{4}")
 _ABANDONED_AFTER_S = 3600.0  # an older test workload must belong to a run that was killed
 _CLEAN_UP_CONCURRENCY = 8
 _REMOVAL_S = 120.0  # enough for the largest scenario on a busy node
+_STAYS_REMOVED_S = 2.0  # an agent may still be creating the container of a record that was deleted directly
 _REMOVED = CloudCheck("all of the scenario's workloads removed", "The test workloads could not be removed")
 # Route that only the example has -> the key in the profile's `own` that enables it.
 _OPTIONAL_ROUTES = {
@@ -59,7 +62,7 @@ class Order:
     disrupted: bool = False  # the scenario has disrupted it on purpose
     restarted: bool = False  # by the customer
     last_known_revision: int = 0  # of a removed workload: an etcd revision at which its record still existed
-    first_server: str = ""  # the server in its record when that was first read
+    first_server: str = ""  # from the first response that named one, or else from its record
     responses: list[HttpResponse] = field(default_factory=list)
 
     @property
@@ -69,8 +72,8 @@ class Order:
 
     @property
     def server(self) -> str:
-        """The server that the workload was first placed on, from the first response or else from its record."""
-        return str(self.responses[0].json_field("nodeId") or self.first_server)
+        """The server that the workload was first placed on."""
+        return self.first_server
 
 
 class Cloud(Installation):
@@ -90,6 +93,7 @@ class Cloud(Installation):
         self.current_server = ""  # what steps call "this server"
         self._world, self._id_counter, self._started = world, itertools.count(1), time.monotonic()
         self._used_ports: set[int] = set()
+        self._servers_by_node_id: dict[str, str] = {}
 
     @cached_property
     def own(self) -> CloudSettings:
@@ -102,14 +106,9 @@ class Cloud(Installation):
         return self.profile.entry(self.application).health or "/readyz"
 
     def reason(self, text: str) -> RejectionReason:
-        """Return the response expected for the rejection reason that a step names.
-
-        Skip the scenario if that needs JSON fields that this installation does not send.
-        """
+        """Return the response expected for the rejection reason that a step names."""
         reason = super().reason(text)
-        if reason.json_fields:
-            require_capabilities(self.profile, "answer_fields")
-        return reason
+        return reason if self.own.answer_fields else without_error_codes(reason)
 
     @property
     def current_order(self) -> Order:
@@ -126,14 +125,14 @@ class Cloud(Installation):
 
         Once per run, it also removes old workloads that killed runs have left behind.
         """
-        require_capabilities(
-            self.profile, "example_servers"
-        )  # on other servers, workloads cannot be watched or safely removed
+        if not self.own.example_servers:
+            self._require_prepared_servers()
         prefix = f"{TEST_WORKLOAD_PREFIX}{secrets.token_hex(4)}-"
-        if self.own.workload_routes and self._suite.once.first("remove the workloads of runs that were killed"):
+        if self._suite.once.first("remove the workloads of runs that were killed"):
             for name, record in self.records.read(WORKLOADS + TEST_WORKLOAD_PREFIX).items():
-                if self.now() - parse_timestamp(record["createdAt"]) > _ABANDONED_AFTER_S:
-                    self.send_request(self.schedulers.build_request("DELETE", f"/workloads/{name}"))
+                is_old = self.now() - parse_timestamp(record["createdAt"]) > _ABANDONED_AFTER_S
+                if is_old and _TEST_WORKLOAD_ID.fullmatch(name):
+                    self.remove_once(name)
             self.left_data.forget_removed("workloads", _ABANDONED_AFTER_S)
         remedy = "Delete them, or a later run that orders workloads will remove them once they are an hour old."
         leftover = Leftover("the cloud", "workloads", prefix, remedy)
@@ -141,6 +140,16 @@ class Cloud(Installation):
             "remove the test workloads", lambda: self._remove_test_workloads(prefix), leftover
         )
         return prefix
+
+    def _require_prepared_servers(self) -> None:
+        """Skip the scenario unless holdfast can watch and remove workloads, and no order makes a server pull images."""
+        try:
+            self.engines.require_images(self.own.web_image, self.own.job_image)
+        except Unknown as error:
+            raise Skipped(
+                "holdfast orders workloads only if it reaches every server's container engine, and that has the test "
+                f"images (profile keys own.engine, own.engine_socket, own.web_image and own.job_image): {error}"
+            ) from error
 
     def new_id(self) -> str:
         """Return a new workload id. Ids are zero-padded, so that none is a prefix of another."""
@@ -229,6 +238,14 @@ class Cloud(Installation):
             raise Unknown(f"the gateway's response has no field {name!r}: {response}")
         return response.json_field(name)
 
+    def list_workloads(self) -> dict[str, Record]:
+        """Return the workloads that the gateway lists, by id. Raise Unknown if it returns no list."""
+        response = self.send_request(self.gateway.build_request("GET", "/workloads"))
+        entries = [] if response.text.strip() == "null" else response.body  # Go encodes an empty list as null
+        if response.status != 200 or not isinstance(entries, list):
+            raise Unknown(f"the gateway returned no list of workloads: {response}")
+        return {entry["id"]: entry for entry in entries}
+
     def send_unrecorded(self, request: EndpointRequest) -> HttpResponse:
         """Send a request without recording its response. Use this for internal endpoints that customers never see."""
         return tls_requests.send(self, [request], 1, RESPONSE_TIMEOUT_S)[0]
@@ -245,7 +262,6 @@ class Cloud(Installation):
     @cached_property
     def engines(self) -> Engines:
         """A client for the container engines of all servers."""
-        require_capabilities(self.profile, "example_servers")
         return Engines(self, self.own)
 
     def github_requests(self, marker: str) -> list[str]:
@@ -274,10 +290,43 @@ class Cloud(Installation):
     def servers(self) -> dict[str, Record]:
         """Return the servers that the gateway lists, by name, without holdfast's fake servers."""
         return {
-            node["nodeId"]: node
+            self.server_name(node["nodeId"]): node
             for node in self.get_json_field("/nodes", "nodes")
             if not node["nodeId"].startswith(FAKE_SERVER_PREFIX)
         }
+
+    def server_name(self, node_id: str) -> str:
+        """Return the name of the agent pod that has registered under this id, or the id if there is no such pod.
+
+        The published product's agents draw a random id, so they are recognised by their address.
+        """
+        if self.own.example_servers or not node_id:
+            return node_id
+        if node_id not in self._servers_by_node_id:
+            pods = {pod.ip: pod.name for pod in self.parts.pods(AGENT)}
+            for registered_id, node in self.records.read(NODES).items():
+                if node["ipAddress"] in pods:
+                    self._servers_by_node_id[registered_id] = pods[node["ipAddress"]]
+        return self._servers_by_node_id.get(node_id, node_id)
+
+    def read_workloads(self, prefix: str) -> dict[str, Record]:
+        """Return the records of the workloads with this id prefix, with each server's name as its `nodeId`."""
+        records = self.records.read(WORKLOADS + prefix)
+        return {
+            name: {**record, "nodeId": self.server_name(record.get("nodeId", ""))} for name, record in records.items()
+        }
+
+    def pinning_labels(self, server: str) -> dict[str, str]:
+        """Return the labels that pin a workload to this server. Skip the scenario if another server has them too."""
+        if self.own.example_servers:
+            return {"node": server}
+        labels = {name: dict(node.get("labels") or {}) for name, node in self.servers().items()}
+        if server not in labels:
+            raise Unknown(f"the gateway lists no server at the address of {server}")
+        for name in labels.keys() & set(self.engines.servers()) - {server}:
+            if labels[server].items() <= labels[name].items():
+                raise Skipped(f"no label tells the server {server} from {name}: give each agent its own NODE_APP")
+        return labels[server]
 
     def status_pages(self, part: str) -> Mapping[str, HttpResponse]:
         """Return the /health response of each ready gateway or scheduler pod, by pod name."""
@@ -325,27 +374,28 @@ class Cloud(Installation):
 
         This bypasses the gateway, which may be broken.
         """
+        lasting = 0.0 if self.own.workload_routes else _STAYS_REMOVED_S
+        _REMOVED.assert_eventually(self._world, lambda: self.remove_once(prefix), _REMOVAL_S, lasting)
 
-        def remove_remaining() -> list[str]:
-            """Make one attempt to remove everything, and return a problem if workloads still exist."""
-            if not self.own.workload_routes:
-                self.records.delete(WORKLOADS + prefix)
-            records = self.records.read(WORKLOADS + prefix)
+    def remove_once(self, prefix: str) -> list[str]:
+        """Make one attempt to remove everything with this id prefix, and return a problem if anything was there."""
+        records = self.records.read(WORKLOADS + prefix)
+        if records and self.own.workload_routes:
             to_delete = [name for name, record in records.items() if record.get("desiredState") != "Deleted"]
             self.send_all(
                 [self.schedulers.build_request("DELETE", f"/workloads/{name}") for name in to_delete],
                 _CLEAN_UP_CONCURRENCY,
             )
-            if records:
-                return [f"{len(records)} workloads are still there"]
-            for container in self.engines.containers(prefix):
-                self.engines.delete(container)
-            for server, volume in self.engines.volumes(prefix):
-                self.engines.delete_volume(server, volume)
-            self.records.delete(NODES + FAKE_SERVER_PREFIX + prefix)
-            return []
-
-        _REMOVED.assert_eventually(self._world, remove_remaining, _REMOVAL_S)
+            return [f"{len(records)} workloads are still there"]
+        if records:
+            self.records.delete(WORKLOADS + prefix)
+        containers = self.engines.containers(prefix)
+        for container in containers:
+            self.engines.delete(container)
+        for server, volume in self.engines.volumes(prefix):
+            self.engines.delete_volume(server, volume)
+        self.records.delete(NODES + FAKE_SERVER_PREFIX + prefix)
+        return [f"{len(records)} records and {len(containers)} containers were left"] if records or containers else []
 
 
 def cloud_of(world: World) -> Cloud:

@@ -68,6 +68,12 @@ class Engines:
 
     def __init__(self, system: Installation, settings: CloudSettings) -> None:
         self._system, self._settings = system, settings
+        self._is_podman: dict[str, bool] = {}  # by server
+
+    def require_images(self, *images: str) -> None:
+        """Raise Unknown unless every server's engine responds and has these images."""
+        for image in images:
+            self._get_from_all(f"/images/{image}/json")
 
     def servers(self) -> list[str]:
         """Return the names of the servers, which are those of the agent pods that are not terminating."""
@@ -79,23 +85,32 @@ class Engines:
         containers: list[Container] = []
         for server, text in self._get_from_all(f"/containers/json?{query}").items():
             containers.extend(_parse_container(server, entry) for entry in json.loads(text))
-        return containers
+        return [container for container in containers if container.name.startswith(prefix)]  # engines match anywhere
 
     def events(self, since: float) -> list[ContainerEvent]:
         """Return all servers' container start and exit events since a Unix time, oldest first.
 
         An engine loses its events when it restarts.
         """
-        query = urlencode({"stream": "false", "since": int(since), "filters": json.dumps({"type": ["container"]})})
+        query = urlencode({"since": int(since), "filters": json.dumps({"type": ["container"]})})
         events = []
-        for text in self._get_from_all(f"/events?{query}").values():
-            for line in text.splitlines():
+        for pod in self._agent_pods():
+            for line in self._get(pod, f"/events?{query}&{self._end_of_events(pod)}").splitlines():
                 entry = json.loads(line)
                 if entry["Action"] in ("start", "die"):
                     actor = entry["Actor"]
                     workload = actor["Attributes"].get(_WORKLOAD_LABEL, "")
                     events.append(ContainerEvent(workload, actor["ID"], entry["Action"], entry["timeNano"] / 1e9))
         return sorted(events, key=lambda event: event.at)
+
+    def _end_of_events(self, pod: Pod) -> str:
+        """Return the query parameter that makes an engine send its past events, and not wait for more.
+
+        Docker ignores `stream`. With `until`, podman may stop before it has read its log.
+        """
+        if pod.name not in self._is_podman:
+            self._is_podman[pod.name] = "Podman" in self._get(pod, "/version")
+        return "stream=false" if self._is_podman[pod.name] else f"until={self._system.platform.timestamp():.3f}"
 
     def inspect(self, container: Container) -> Any:
         """Return the container's details, as `docker inspect` shows them."""

@@ -29,3 +29,20 @@ _ALL = (
     _reason("no server has what the workload needs", (409, "no_suitable_node")),
 )
 REASONS: Mapping[str, RejectionReason] = {reason.text: reason for reason in _ALL}
+# The published product sends these texts with the status 500.
+_ERROR_TEXTS = {
+    "it contains a mistake": "unsupported workload type: virtual-machine",
+    "no server has what the workload needs": "no suitable node available",
+}
+# It sends 400 for a missing field, and for an unencrypted request to a port that needs a certificate.
+_BAD_REQUESTS = ("it contains a mistake", "the certificate is not valid")
+
+
+def without_error_codes(reason: RejectionReason) -> RejectionReason:
+    """Return the rejection reason for an installation whose errors have a status and a text, but no code."""
+    others = [RejectionReason(reason.text, other.status) for other in reason.alternatives]
+    if reason.text in _BAD_REQUESTS:
+        others.append(RejectionReason(reason.text, 400))
+    if reason.text in _ERROR_TEXTS:
+        others.append(RejectionReason(reason.text, 500, {"error": _ERROR_TEXTS[reason.text]}))
+    return RejectionReason(reason.text, reason.status, alternatives=others)

@@ -65,6 +65,8 @@ class CloudSettings(Section):
     """the folder on each server with a compose file of two web servers"""
     github: str = Field("", pattern=r"^https?://[^/]+$")
     """the URL at which agents reach the GitHub stub, such as http://github-stub:8090"""
+    repository: str = Field("", pattern=r"^https?://\S+$")
+    """the URL of a Git repository with the test application on its branch `main`; unused if `repositories` is on"""
     stop_and_start: bool = False
     """whether customers can stop and start a workload"""
     output: bool = False
@@ -74,7 +76,7 @@ class CloudSettings(Section):
     signed_messages: bool = False
     """whether schedulers and agents sign their messages with the shared key"""
     several_schedulers: bool = False
-    """whether there are several schedulers, of which one leads"""
+    """whether there are several schedulers"""
     several_servers: bool = False
     """whether there are several servers"""
     repair_statistics: bool = False
@@ -86,9 +88,9 @@ class CloudSettings(Section):
     github_standin: bool = False
     """whether users sign in at the GitHub stub instead of the real GitHub"""
     example_servers: bool = True
-    """whether each agent is a pod as in the example: named as its server, with NODE_* settings, engine and images"""
+    """whether each agent is as in the example: named as its server, with the label `node` and a declared size"""
     answer_fields: bool = True
-    """whether responses have the example's fields: `workloadId` and `nodeId`, `workloads`, and `error.code`"""
+    """whether errors have `error.code`, and a workload's record gets each new status at once, with reason and time"""
     workload_routes: bool = True
     """whether one workload can be read and removed by GET and DELETE /workloads/{id}"""
     status_pages: bool = True

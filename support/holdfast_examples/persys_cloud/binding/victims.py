@@ -116,12 +116,12 @@ def _replace_one_scheduler(world: World) -> None:
     _inject_pod_loss(world, PodDeleted(world.installation.namespace, pod.name, by_force=True), pod)
 
 
-def _replace_schedulers_in_turn(world: World) -> None:
-    """Delete the scheduler pods one at a time, and wait for each replacement."""
-    schedulers = world.the(Workload, SCHEDULER)
-    for pod in schedulers.ready_pods():
-        _inject_pod_loss(world, schedulers.lost(pod), pod)
-        await_all_replicas(world, SCHEDULER)
+def _replace_in_turn(world: World, part: str) -> None:
+    """Delete a component's pods one at a time, and wait for each replacement."""
+    workload = world.the(Workload, part)
+    for pod in workload.ready_pods():
+        _inject_pod_loss(world, workload.lost(pod), pod)
+        await_all_replicas(world, part)
     start_limit_timer(world)
 
 
@@ -129,7 +129,9 @@ def _replace_schedulers_at_once(world: World) -> None:
     """Force-delete all scheduler pods, and wait for their replacements."""
     schedulers = world.the(Workload, SCHEDULER)
     for pod in schedulers.ready_pods():
-        _inject_pod_loss(world, PodDeleted(world.installation.namespace, pod.name, by_force=True), pod)
+        deletion = PodDeleted(world.installation.namespace, pod.name, by_force=True)
+        fault = deletion if world.installation.platform.is_kubernetes else schedulers.lost(pod, PodLoss.KILL)
+        _inject_pod_loss(world, fault, pod)
     await_all_replicas(world, SCHEDULER)
     start_limit_timer(world)
 
@@ -144,7 +146,6 @@ def _delete_leader_dns_entry(world: World) -> None:
 
 def _find_current_server(world: World) -> tuple[Cloud, Pod]:
     """Return the cloud, and the agent pod that steps call "this server". Raise Unknown if there is none."""
-    require_capabilities(world.installation.profile, "example_servers")
     cloud = cloud_of(world)
     pods = [pod for pod in cloud.parts.pods(AGENT) if pod.name == cloud.current_server]
     if not pods:
@@ -178,6 +179,11 @@ def _crash_agent(world: World) -> None:
         "The agent has not restarted",
     )
     await_all_replicas(world, AGENT)
+
+
+def _freeze_agent(world: World, seconds: float) -> None:
+    _, pod = _find_current_server(world)
+    _inject_fault(world, world.the(Workload, AGENT).freeze_fault([pod], seconds), [pod])
 
 
 def _freeze_engine(world: World, seconds: float) -> None:
@@ -287,9 +293,17 @@ OWN = [
         "every scheduler",
         {
             f"{_REPLACED}, one after the other": _scheduler_action(
-                _replace_schedulers_in_turn, means.DELETE, Whom.IN_TURN
+                partial(_replace_in_turn, part=SCHEDULER), means.DELETE, Whom.IN_TURN
             ),
             f"{_REPLACED} at once": _scheduler_action(_replace_schedulers_at_once, _FORCED_DELETE, Whom.ALL),
+        },
+    ),
+    Victim(
+        "every gateway",
+        {
+            f"{_REPLACED}, one after the other": run(_replace_in_turn, GATEWAY).hitting(
+                Hit(means.DELETE, Whom.IN_TURN, GATEWAY)
+            )
         },
     ),
     Victim(
@@ -302,7 +316,11 @@ OWN = [
     Victim(
         "the gateway", {"loses its configured address": run(_remove_fallback_address).hitting(override_hit(GATEWAY))}
     ),
-    Victim("the agent of this server", {"crashes": _server_action(_crash_agent, means.CRASH)}),
+    Victim(
+        "the agent of this server",
+        {"crashes": _server_action(_crash_agent, means.CRASH)},
+        {"hangs": _server_action(_freeze_agent, means.FREEZE)},
+    ),
     Victim(
         "the container engine of this server",
         {"crashes": _server_action(partial(_disrupt_server, _engine_crash_fault), means.CRASH)},

@@ -20,6 +20,7 @@ from holdfast_examples.persys_cloud.binding.workloads import (
     invalid_orders,
     kinds,
     ordering,
+    workload_list,
     workload_state,
 )
 
@@ -45,6 +46,7 @@ WORDS: Mapping[str, Mapping[str, object] | Iterable[str]] = {
     "Several": kinds.BATCH_KINDS,
     "Wish": ordering.STATUS_BY_VERB,
     "Status": workload_state.STATUSES,
+    "Listed": workload_list.LISTED_FACTS,
     "Mishap": list(container_repairs.DISRUPTIONS),
     "Source": service_discovery.SOURCES,
     "Unable": component_health.MISSING_DEPENDENCIES,
@@ -53,6 +55,8 @@ WORDS: Mapping[str, Mapping[str, object] | Iterable[str]] = {
         "orders a workload that needs a label that only one server has": placement.order_by_label,
         "orders a workload that needs a port that is free on only one server": placement.order_taken_port,
         "orders a workload that needs a label that no server has": placement.order_unknown_label,
+        "orders a workload that needs more memory than any server has": placement.order_too_much_memory,
+        "asks for the repositories without a token, and with a self-made one": github.request_without_sign_in,
         "orders a workload for this server": placement.order_for_this_server,
         "orders a workload for a test server that records its commands": signatures.order_on_decoy_server,
         "sends 20 large orders at once to all schedulers, and each server has room for four": (

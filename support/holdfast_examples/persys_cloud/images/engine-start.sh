@@ -19,6 +19,9 @@ fi
 
 podman load --quiet --input /opt/workloads.tar > /dev/null
 
+# Where a profile for the published product expects it.
+ln -sf "$socket" /var/run/docker.sock
+
 # The engine creates its socket for root only. 10001 is the agent's user.
 (until chown 10001 "$socket" 2>/dev/null; do sleep 0.1; done) &
 exec podman system service --time=0 "unix://$socket"

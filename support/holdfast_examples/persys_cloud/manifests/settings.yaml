@@ -30,7 +30,7 @@ data:
   NODE_LABELS: >-
     {"persys-agent-0": {"region": "us-west", "disk": "ssd"}, "persys-agent-1": {"region": "us-east", "disk": "hdd"},
     "*": {"region": "us-west"}}
-  COMPOSE_ROOT: /opt               # the base directory of an order's composeDir
+  COMPOSE_ROOT: /opt               # the base directory of an order's localPath
 
   MONITOR_INTERVAL_S: "1"          # between two polls of all servers
   RECONCILE_INTERVAL_S: "2"        # between two rounds of repairs
@@ -70,4 +70,5 @@ data:
   DISPATCH: background             # or inline: respond to an order only when its workload has started
   REPAIR: "on"                     # or log-only
   RETRY_POLICY: backoff            # or endless
+  DOCUMENTED_ONLY: "false"         # true: no route, response field or server label that the published product lacks
   SABOTAGE: ""                     # deliberate defects, comma separated

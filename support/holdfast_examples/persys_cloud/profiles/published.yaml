@@ -3,9 +3,15 @@
 promises: [persys-cloud]
 cluster: {namespace: persys-cloud}
 workloads:
-  gateway: {deployment: api-gateway, service: api-gateway, port: 8585, health: /metrics}
-  scheduler: {deployment: prow-scheduler, service: prow-scheduler, port: 8084, health: /metrics}
-  agent: {statefulset: persys-agent, container: service, service: persys-agent, port: 8080, health: /metrics}
+  gateway: {deployment: api-gateway, replicas: {at_least: 1}, service: api-gateway, port: 8585, health: /metrics}
+  scheduler: {deployment: prow-scheduler, replicas: {at_least: 2}, service: prow-scheduler, port: 8084, health: /metrics}
+  agent:
+    statefulset: persys-agent
+    replicas: {at_least: 2}
+    container: service
+    service: persys-agent
+    port: 8080
+    health: /metrics
   database: {statefulset: etcd, service: etcd, port: 2379, health: /health}
   DNS server: {deployment: coredns, service: coredns, port: 8181, health: /ready}
 web:
@@ -17,6 +23,11 @@ own:   # the keys that this file does not name are off by default
   operator_certificate: operator-tls
   expired_certificate: expired-tls
   server_certificate: server-only-tls
+  engine: engine                        # the container beside each agent that reaches its Docker; it needs curl
+  engine_socket: /var/run/docker.sock
+  repository: http://github-stub:8090/git/test/repo.git   # replace it by your own; the README says what it holds
+  several_schedulers: true              # the team's document tests several of each
+  several_servers: true
   example_servers: false
   answer_fields: false
   workload_routes: false

@@ -24,3 +24,10 @@
   must_fail: []
   steps: [{settings: {EXTRA_FIELDS: "on", LOG_LEVEL: DEBUG}}]
   restart: [Deployment/prow-scheduler, StatefulSet/persys-agent, Deployment/api-gateway]
+- id: PC-H-05
+  kind: live
+  change: "DOCUMENTED_ONLY: no route, response field or label that the published product lacks, and the profile says so"
+  must_fail: []
+  profile: support/holdfast_examples/persys_cloud/profiles/published.yaml
+  steps: [{settings: {DOCUMENTED_ONLY: "true"}}]
+  restart: [Deployment/prow-scheduler, StatefulSet/persys-agent, Deployment/api-gateway]

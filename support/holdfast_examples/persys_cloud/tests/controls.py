@@ -39,6 +39,7 @@ from holdfast_examples.persys_cloud.binding.workloads import (
     ordering,
     retries,
     status_history,
+    workload_list,
     workload_state,
 )
 from holdfast_examples.persys_cloud.binding.workloads import ordered_settings as detail_checks
@@ -49,6 +50,7 @@ from holdfast_examples.persys_cloud.binding.workloads.retries import FinalAttemp
 from holdfast_examples.persys_cloud.tests.sample_states import (
     ACCEPTED,
     FAILED,
+    JOB,
     LISTED,
     MOVED,
     ORDER_AUDIT,
@@ -60,6 +62,7 @@ from holdfast_examples.persys_cloud.tests.sample_states import (
     UNDISTURBED,
     commands,
     comparison,
+    counted_orders,
     make_attempt,
     make_discovery,
     make_history,
@@ -91,6 +94,7 @@ _TOKEN = {"gho_0123456789abcdef": "token"}
 _NO_ORDER: dict[str, dict[str, str]] = {_target(service_discovery.new_order): {}}
 _OUTCOMES = {_target(order_consistency.outcomes_by_order): {"w": {"ok"}, "x": {"fail"}}}
 _NO_ROOM = [make_response(409, error={"details": {"reasons": {"a": ["inactive"]}}})]
+_PLAIN_LOGS = {"gateway": "POST /workloads/schedule", "scheduler": "placed hf-1", "agent": "ran hf-1"}
 _SIZES = {"a": {"totalCpu": 4, "totalMemory": 4096}}
 _HALF_SERVER_WORKLOAD = {"nodeId": "a", "resources": {"cpu_usage": 2, "memory_usage": 32}}
 
@@ -126,6 +130,11 @@ def _server_listing(listed_cpu: int) -> servers.ServerListing:
     heartbeat = "2026-01-01T00:00:00Z"
     listed = real | {"nodeId": "a", "totalCpu": listed_cpu, "lastHeartbeat": heartbeat}
     return servers.ServerListing([listed], {"a": real}, {"a": "10.0.0.1"}, checks.parse_timestamp(heartbeat))
+
+
+def _repair(action: str) -> tuple[Any, Any]:
+    """Return an order, and its list entry after a reconciliation with this action."""
+    return JOB, {"metadata": {"lastReconciliationAction": action, "lastReconciliationSuccess": True}}
 
 
 def _load_result(running: int) -> StartResults:
@@ -321,7 +330,28 @@ CONTROLS: dict[str, Control] = {
         certificates.CertificateChecks([("g1", "api-gateway", True, make_response())]),
         certificates.CertificateChecks([("g1", "prow-scheduler", False, make_response())]),
     ),
-    "figures of the cloud": looked_at(_target(metric_checks.compare_metrics), comparison(), comparison(counted=4)),
+    "figures of the cloud": looked_at(
+        _target(metric_checks.compare_example_metrics), comparison(), comparison(counted=4)
+    ),
     "series of the cloud": looked_at(_target(metric_checks.compare_metrics), comparison(), comparison("hf-1")),
     "course of an order": looked_at(_target(order_logs.read_order_log), make_order_log(), make_order_log(placed_at=3)),
+    "count of orders": looked_at(_target(metric_checks.compare_metrics), counted_orders(3), counted_orders(2)),
+    "mention of an order": looked_at(
+        _target(order_logs.read_plain_logs), (_PLAIN_LOGS, "hf-1"), (_PLAIN_LOGS | {"agent": "ran hf-2"}, "hf-1")
+    ),
+    "line about a refusal": looked_at(
+        _target(rejected_requests.count_logged_rejections), ("agent", 2, 2), ("agent", 1, 2)
+    ),
+    "id in an answer": looked_at(
+        _target(ordering.read_order_response), ("hf-1", make_response(id="hf-1")), ("hf-1", make_response(node_id="a"))
+    ),
+    "listed job": looked_at(
+        _target(workload_list.read_list_entry),
+        (JOB, {"status": "Exited", "logs": "line 1\nline 2\nwarn"}),
+        (JOB, {"status": "Exited", "logs": "line 2"}),
+    ),
+    "listed failure": looked_at(
+        _target(workload_list.read_list_entry), (JOB, {"status": "Missing"}), (JOB, {"status": "Scheduled"})
+    ),
+    "listed repair": looked_at(_target(workload_list.read_list_entry), _repair("Recreate"), _repair("NoAction")),
 }

@@ -46,8 +46,8 @@ def pod(name: str, *, ready: bool) -> Pod:
     return Pod(name, name, "10.0.0.1", "machine", ready, "1", {}, 0, False, "")
 
 
-ACCEPTED = make_response(workloadId="w", nodeId="a", repeated=False)
-ORDER = Order({"id": "w"}, responses=[ACCEPTED])
+ACCEPTED = make_response(workloadId="w", node_id="a", repeated=False)
+ORDER = Order({"id": "w"}, first_server="a", responses=[ACCEPTED])
 ON_A, ON_B = Container("a", "c1", "w", "w", True), Container("b", "c2", "w", "w", True)
 RECORD = {"status": "Running", "statusReason": "it runs", "nodeId": "a"}
 RUNNING_STATE = WorkloadState(ORDER, RECORD, "Running", [ON_A])
@@ -72,7 +72,7 @@ def make_history(
 _ORDERED = {
     "id": "w",
     "image": "web",
-    "command": ["/bin/web"],
+    "command": "/bin/web",
     "envVars": {"A": "b"},
     "ports": ["20080:80"],
     "volumes": ["data:/data"],
@@ -118,7 +118,7 @@ LISTED = SchedulerListing({"s1": "10.0.0.1:8085"}, {"s1": "10.0.0.1:8085"}, ["s1
 
 def make_discovery(source: str = "discovery", address: str = "10.0.0.1:8085") -> GatewayDiscovery:
     """Build the state of a gateway that found the scheduler at `address` through `source`."""
-    page = make_response(source=source, prow_scheduler=address, schedulers=[{"address": address}])
+    page = make_response(source=source, prow_scheduler=address, schedulers=[{"address": address, "instance": "s1"}])
     return GatewayDiscovery({"g1": page}, {"g1": make_response(headers={"x-instance": "s1"})}, LISTED.in_dns, ["g1"])
 
 
@@ -164,3 +164,15 @@ def make_order_log(placed_at: int = 1, severity: str = "INFO") -> OrderLog:
 
     scheduler = [line("placed", placed_at), line("handover", 2), line("repair", 5)]
     return OrderLog({"scheduler": scheduler, "agent": [line("task_started", 3), line("task_finished", 4)]}, "r1")
+
+
+def counted_orders(by_scheduler: int) -> MetricsComparison:
+    """Build the published product's metrics after three orders, of which the scheduler has counted this many."""
+    idle = {(part, "one"): {("up", ""): 1.0} for part in ("agent", "database", "DNS server")}
+    labels = 'code="200",url="/workloads/schedule"'
+    counters = {
+        ("gateway", "g1"): {("api_gateway_requests_total", labels): 3.0},
+        ("scheduler", "s1"): {("prow_scheduler_requests_total", labels): float(by_scheduler)},
+    }
+    rises: dict[tuple[str, ...], int] = {("gateway", "http_requests_total", "/workloads/schedule"): 3}
+    return MetricsComparison(MetricsSnapshot(idle), MetricsSnapshot(idle | counters), rises, {}, "hf-")

@@ -7,29 +7,33 @@ from collections.abc import Callable, Iterator
 from contextlib import ExitStack
 from pathlib import Path
 from typing import Any
+from unittest.mock import Mock
 
 import pytest
 
-from holdfast.base.errors import Refusal, Skipped
+from holdfast.base.errors import Refusal, Skipped, Unknown
 from holdfast.profiles import load_profile
 from holdfast_examples.common.tests.local_system import PASSED, Json, LocalSystem
 from holdfast_examples.common.tests.local_system import shipped_steps as shipped_steps
 from holdfast_examples.common.tests.scenario_coverage import promises_by_coverage, published, scenarios, unmet_needs
 from holdfast_examples.persys_cloud.binding.cloud import cloud_of
+from holdfast_examples.persys_cloud.binding.engines import Engines
 from holdfast_examples.persys_cloud.binding.installation import PersysCloud
-from holdfast_examples.persys_cloud.binding.operating import leader_election, order_traffic
+from holdfast_examples.persys_cloud.binding.operating import leader_election
 from holdfast_examples.persys_cloud.binding.workloads import kinds
 from holdfast_examples.persys_cloud.tests.real_cloud import Cloud, create_certificate
 from support.tests.marks import marks_tests
 
 HOME = Path(__file__).parents[1]
 EXAMPLE, PUBLISHED = load_profile("persys-cloud"), published("persys-cloud")
-# The scenarios of PC-101 are left out, because they need Kubernetes objects or the DNS server.
+# These need the DNS server, the pods' metrics or their exec, which local processes lack. PC-H-05 runs them.
+NEEDS_CONTAINERS = {"PC-101", "PC-801", "id.304"}
 HARMLESS = [
     pytest.param(scenario, tags, id=scenario.name)
     for scenario, tags in scenarios("persys-cloud")
-    if not tags & {"disruptive", "PC-101"}
+    if not tags & {"disruptive", *NEEDS_CONTAINERS}
 ]
+NO_IMAGE = "the engine lacks an image"
 
 
 @pytest.fixture(scope="module")
@@ -39,7 +43,11 @@ def near() -> Iterator[LocalSystem]:
     with tempfile.TemporaryDirectory(prefix="cloud-") as folder, ExitStack() as exit_stack:
         cloud = Cloud(Path(folder), exit_stack)
         scheduler = cloud.schedulers[0].settings
-        ports = {"api-gateway:8551": cloud.gateway_port, "prow-scheduler:8085": int(scheduler["SECURE_PORT"])}
+        ports = {
+            "api-gateway:8551": cloud.gateway_port,
+            "prow-scheduler:8085": int(scheduler["SECURE_PORT"]),
+            "etcd:2379": int(scheduler["ETCD_ENDPOINTS"].rpartition(":")[2]),
+        }
         secrets = {"persys-ca/ca.crt": (cloud.authority / "tls.crt").read_text()}
         for secret, name in {
             "customer": "customer",
@@ -49,22 +57,24 @@ def near() -> Iterator[LocalSystem]:
         }.items():
             cert_dir = create_certificate(Path(folder), name, cloud.authority)
             secrets |= {f"{secret}-tls/{file}": (cert_dir / file).read_text() for file in ("tls.crt", "tls.key")}
-        yield LocalSystem(ports, {}, secrets)
+        yield LocalSystem(ports, {"api-gateway": cloud.gateway}, secrets)
 
 
 def as_published(request: Json, response: Json) -> Json:
-    """Pass on the responses for the server and workload lists, and fail the test on any other request."""
-    if request["method"] != "GET" or not request["url"].endswith(("/nodes", "/workloads")):
+    """Pass on the responses for lists and from the database, and fail the test on any other request."""
+    if not request["url"].endswith(("/nodes", "/workloads", "/github/list/repos", "/v3/kv/range")):
         pytest.fail(f"unexpected request: {request['method']} {request['url']}")
     return response
 
 
 @pytest.mark.parametrize(("scenario", "tags"), HARMLESS)
-def test_a_scenario_passes_or_is_skipped_for_a_feature_in_its_tags(
-    near: LocalSystem, scenario: Any, tags: set[str]
+def test_no_scenario_orders_from_servers_that_lack_the_test_images(
+    near: LocalSystem, scenario: Any, tags: set[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
+    monkeypatch.setattr(Engines, "require_images", Mock(side_effect=Unknown(NO_IMAGE)))
     reasons = set(map(PUBLISHED.unmet_need, unmet_needs(PUBLISHED, tags)))
-    assert near.play(scenario, PUBLISHED, as_published) in (reasons or {PASSED})
+    outcome = near.play(scenario, PUBLISHED, as_published)
+    assert outcome in (reasons or {PASSED}) or outcome.endswith(NO_IMAGE)
 
 
 def test_the_health_check_after_each_scenario_uses_no_disabled_feature(near: LocalSystem) -> None:
@@ -81,10 +91,9 @@ def test_the_health_check_after_each_scenario_uses_no_disabled_feature(near: Loc
         ),
         ("output", lambda cloud: cloud.send_request(cloud.gateway.build_request("GET", "/workloads/hf-1/logs?tail=1"))),
         ("repair_statistics", lambda cloud: cloud.get_json_field("/reconciliation/stats", "stats")),
-        ("answer_fields", lambda cloud: cloud.reason("it contains a mistake")),
-        ("answer_fields", order_traffic.TRAFFIC_BY_ACTIVITY["ordering workloads"]),
+        ("example_servers", kinds.KINDS["a job that takes more memory than was ordered"]),
         ("leader", leader_election.find_leader_pod),
-        ("repositories", kinds.repository),
+        ("repositories", kinds.KINDS["another branch of a repository"]),
         ("cloud_telemetry", lambda cloud: cloud.read_log_events("scheduler")),
     ],
 )
@@ -105,4 +114,4 @@ def test_a_profile_that_enables_a_feature_without_its_setting_is_rejected(tmp_pa
 
 def test_the_number_of_promises_that_each_profile_can_check() -> None:
     assert tuple(map(len, promises_by_coverage(EXAMPLE))) == (42, 0, 0)
-    assert tuple(map(len, promises_by_coverage(PUBLISHED))) == (0, 2, 40)
+    assert tuple(map(len, promises_by_coverage(PUBLISHED))) == (5, 30, 7)

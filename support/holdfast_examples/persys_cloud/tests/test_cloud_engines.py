@@ -30,3 +30,12 @@ def test_stopping_ignores_only_the_500_for_an_already_restarted_container(act: A
 def test_deleting_does_not_ignore_the_500_for_an_already_restarted_container() -> None:
     with pytest.raises(Unknown, match="returned 500 for DELETE"):
         engines_returning(STARTED_AGAIN).delete(CONTAINER)
+
+
+@pytest.mark.parametrize(("engine", "end"), [("Podman Engine", "stream=false"), ("Engine", "until=1700000000.500")])
+def test_each_kind_of_engine_is_told_not_to_wait_for_events(engine: str, end: str) -> None:
+    system = Mock(**{"platform.is_kubernetes": False, "platform.timestamp.return_value": 1_700_000_000.5})
+    system.parts.pods.return_value = [SimpleNamespace(name="agent-0", leaving=False)]
+    system.platform.exec.side_effect = [ExecResult(f'{{"Name": "{engine}"}}200', "", 0), ExecResult("200", "", 0)]
+    assert Engines(system, Mock()).events(0) == []
+    assert system.platform.exec.call_args.args[2][-1].endswith(f"&{end}")

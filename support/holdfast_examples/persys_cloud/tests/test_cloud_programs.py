@@ -74,9 +74,9 @@ def test_a_failed_job_is_not_retried_and_a_service_is_given_up_after_five_repair
 
 
 def test_compose_files_come_from_a_folder_and_from_a_branch(cloud: Cloud) -> None:
-    folder = cloud.order(type="docker-compose", image=None, composeDir="./complex-app")
+    folder = cloud.order(type="docker-compose", image=None, localPath="./complex-app")
     address = f"{cloud.github.url}/git/test/repo.git"
-    blue, unknown = (cloud.order(type="git-compose", gitRepo=address, branch=branch) for branch in ("blue", "green"))
+    blue, unknown = (cloud.order(type="git-compose", gitRepo=address, gitBranch=branch) for branch in ("blue", "green"))
     for name, services in ((folder, 2), (blue, 1)):
         cloud.wait_for_record(name, status="Running")
         assert len(cloud.containers(name)) == services
@@ -105,10 +105,11 @@ def test_the_workloads_of_a_frozen_server_move_and_leave_no_container_behind(clo
     ("field", "mistake"),
     [
         ("image", {"image": None}),
+        ("command", {"command": "echo 'unclosed"}),
         ("ports.0", {"ports": ["8080:80"]}),
         ("volumes.0", {"volumes": ["/etc:/data"]}),
-        ("branch", {"type": "git-compose", "gitRepo": "http://a/b", "branch": "--upload-pack=x"}),
-        ("composeDir", {"type": "docker-compose", "composeDir": "../etc"}),
+        ("gitBranch", {"type": "git-compose", "gitRepo": "http://a/b", "gitBranch": "--upload-pack=x"}),
+        ("localPath", {"type": "docker-compose", "localPath": "../etc"}),
         ("compose", {"type": "docker-compose", "compose": "services: {a: {image: b, network_mode: host}}"}),
         ("compose", {"type": "docker-compose", "compose": "services: {a: &x {image: b}, c: *x}"}),
     ],

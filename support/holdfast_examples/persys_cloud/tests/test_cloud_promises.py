@@ -15,6 +15,8 @@ from holdfast_examples.persys_cloud.binding.access.signatures import compute_sig
 from holdfast_examples.persys_cloud.binding.cloud import COMPLETED, FAILED, RUNNING, STOPPED
 from holdfast_examples.persys_cloud.binding.operating import leaks, servers
 from holdfast_examples.persys_cloud.binding.operating.performance import RouteTimings
+from holdfast_examples.persys_cloud.binding.operating.service_discovery import GatewayDiscovery
+from holdfast_examples.persys_cloud.binding.reasons import REASONS, without_error_codes
 from holdfast_examples.persys_cloud.binding.workloads import invalid_orders
 from holdfast_examples.persys_cloud.binding.workloads.command_injection import InjectionTraces
 from holdfast_examples.persys_cloud.binding.workloads.workload_state import status_problems
@@ -40,6 +42,13 @@ VERBOSE_JOB = replace(JOB, body={"id": "w", "envVars": {"PRINT_LINES": "1", "PRI
 _UNREACHABLE = replace(
     RUNNING_STATE, order=replace(RUNNING_STATE.order, pages=[(1, "/", "words")]), page_errors=["port 1: refused"]
 )
+
+
+def _published_gateway(address: str, order_status: int = 200) -> GatewayDiscovery:
+    page = make_response(prow_scheduler=address)
+    return GatewayDiscovery({"g1": page}, {"g1": make_response(order_status)}, states.LISTED.in_dns, ())
+
+
 # Expected phrase -> the problems reported for a state that should produce it.
 PROBLEMS_BY_PHRASE: dict[str, Iterable[str]] = {
     "an accepted order was lost": status_problems(replace(RUNNING_STATE, record=None), RUNNING),
@@ -91,6 +100,10 @@ PROBLEMS_BY_PHRASE: dict[str, Iterable[str]] = {
     "reveals internal details": invalid_orders.error_response_problems(
         make_response(422, error={"message": 'File "/app/x.py"'}), "name"
     ),
+    "does not name image": invalid_orders.error_response_problems(make_response(400, error="Name is needed"), "image"),
+    "by discovery instead of fallback": _published_gateway("10.0.0.1:8085").complaints("fallback"),
+    "uses the scheduler 10.0.0.9:8085": _published_gateway("10.0.0.9:8085").complaints("discovery"),
+    "an order has failed": _published_gateway("prow:8085", 500).complaints("fallback"),
     "carried out twice": replace(states.ORDER_AUDIT, containers=[ON_A, states.ON_B]).complaints(),
     "an accepted order is not running": replace(states.ORDER_AUDIT, containers=[EXITED]).complaints(),
     "s1 is not listed": replace(states.LISTED, in_dns={}).complaints(),
@@ -119,6 +132,20 @@ def test_delays_within_the_promised_limits_are_not_reported() -> None:
     waits = {"status": "Unknown", "statusReason": "no other one fits", "nodeId": "a"}
     assert servers.rescheduling_problems(replace(RUNNING_STATE, order=PINNED, record=waits)) == []
     assert leaks.slowdown_problems([0.01] * 50 + [0.04] * 50, 20) == []
+
+
+def test_the_published_products_responses_are_understood() -> None:
+    assert list(_published_gateway("10.0.0.1:8085").complaints("discovery")) == []
+    assert (
+        status_problems(
+            replace(RUNNING_STATE, record=RECORD | {"status": "Scheduled"}, api_status="Scheduled", status_lags=True),
+            RUNNING,
+        )
+        == []
+    )
+    no_server = without_error_codes(REASONS["no server has what the workload needs"])
+    assert no_server.matches(make_response(500, error="no suitable node available"))
+    assert not no_server.matches(make_response(500, error="the database is down"))
 
 
 def test_the_injection_search_is_inconclusive_if_it_misses_its_control() -> None:

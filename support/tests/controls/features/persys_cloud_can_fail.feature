@@ -554,3 +554,66 @@ Feature: Sentences about the cloud can fail
       | state  |
       | well   |
       | broken |
+
+  Scenario Outline: The count of orders
+    Given a shop whose "count of orders" is "<state>"
+    Then every part has metrics, and those of gateway and scheduler count these orders
+
+    Examples:
+      | state  |
+      | well   |
+      | broken |
+
+  Scenario Outline: The mention of an order
+    Given a shop whose "mention of an order" is "<state>"
+    Then gateway, scheduler and agent have logged the order within 5 seconds
+
+    Examples:
+      | state  |
+      | well   |
+      | broken |
+
+  Scenario Outline: The line about a refusal
+    Given a shop whose "line about a refusal" is "<state>"
+    Then each refusal is logged within 2 seconds
+
+    Examples:
+      | state  |
+      | well   |
+      | broken |
+
+  Scenario Outline: The id in an answer
+    Given a shop whose "id in an answer" is "<state>"
+    Then the answer contains the id of the workload
+
+    Examples:
+      | state  |
+      | well   |
+      | broken |
+
+  Scenario Outline: The listed job
+    Given a shop whose "listed job" is "<state>"
+    Then the list of workloads shows the end and the output of the job within 90 seconds
+
+    Examples:
+      | state  |
+      | well   |
+      | broken |
+
+  Scenario Outline: The listed failure
+    Given a shop whose "listed failure" is "<state>"
+    Then the list of workloads shows that the first order cannot run within 90 seconds
+
+    Examples:
+      | state  |
+      | well   |
+      | broken |
+
+  Scenario Outline: The listed repair
+    Given a shop whose "listed repair" is "<state>"
+    Then the list of workloads shows a successful repair of the web server within 90 seconds
+
+    Examples:
+      | state  |
+      | well   |
+      | broken |

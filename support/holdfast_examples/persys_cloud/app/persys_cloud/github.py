@@ -26,7 +26,14 @@ REPOSITORIES = [
     {"name": "diary", "full_name": "octo-anna/diary", "private": True},
 ]
 BRANCHES = {"main": "localhost/persys-web:1", "blue": "localhost/persys-web:2"}  # each with the image of its service
-_COMPOSE = 'services:\n  site:\n    image: {image}\n    ports: ["${{WEB_PORT}}:80"]\n'
+_COMPOSE = """name: ${{WORKLOAD_ID}}
+services:
+  site:
+    image: {image}
+    ports: ["${{WEB_PORT}}:80"]
+    labels: {{workloadId: "${{WORKLOAD_ID}}"}}
+    network_mode: bridge
+"""
 _HISTORY_SIZE = 5000  # enough for the requests, codes and tokens of a whole run
 
 
@@ -41,7 +48,7 @@ def make_repository(folder: Path) -> None:
     git("init", "--bare", "--initial-branch=main")
     for branch, image in BRANCHES.items():
         file = git("hash-object", "-w", "--stdin", text=_COMPOSE.format(image=image))
-        tree = git("mktree", text=f"100644 blob {file}\tcompose.yaml\n")
+        tree = git("mktree", text=f"100644 blob {file}\tdocker-compose.yml\n")
         git("update-ref", f"refs/heads/{branch}", git("commit-tree", tree, "-m", "A site"))
     git("update-server-info")
 

@@ -1,6 +1,7 @@
 """The models of orders and commands, which the scheduler validates and the agent executes."""
 
 import re
+import shlex
 from collections.abc import Mapping
 from typing import Annotated, Final, Literal
 
@@ -29,6 +30,12 @@ def _validate_volume(text: str) -> str:
     """Return a "name:/path" volume unchanged, or raise ValueError. Host paths are not allowed."""
     if not re.fullmatch(r"[a-z0-9][a-z0-9_-]{0,31}:(/[\w.-]+)+", text, re.ASCII):
         raise ValueError("a name is needed, a colon, and a folder; those of the server cannot be ordered")
+    return text
+
+
+def _validate_command(text: str) -> str:
+    """Return a command line unchanged, or raise ValueError if a quotation mark is not closed."""
+    shlex.split(text)
     return text
 
 
@@ -74,11 +81,11 @@ class Order(CamelCaseModel):
     name: str = Field(pattern=r"^[^\x00-\x1f\x7f]{1,63}$")
     type: Literal["docker-container", "docker-compose", "git-compose"]
     image: Image | None = None
-    command: list[str] = []
+    command: Annotated[str, AfterValidator(_validate_command)] = ""  # split into words, but never run by a shell
     compose: str | None = Field(default=None, max_length=64 * 1024)
-    compose_dir: str | None = Field(default=None, pattern=r"^(\./)?[\w-]+(/[\w-]+)*$")
+    local_path: str | None = Field(default=None, pattern=r"^(\./)?[\w-]+(/[\w-]+)*$")
     git_repo: Address | None = None
-    branch: Branch = "main"
+    git_branch: Branch = "main"
     env_vars: Variables = {}
     resources: Resources = Resources()
     labels: dict[str, str] = {}
@@ -92,7 +99,7 @@ class Order(CamelCaseModel):
             return {} if self.image else {"image": "A single container needs one"}
         if self.type == REPOSITORY:
             return {} if self.git_repo else {"gitRepo": "This kind of workload needs one"}
-        if bool(self.compose) == bool(self.compose_dir):
+        if bool(self.compose) == bool(self.local_path):
             return {"compose": "Either its text or its folder is needed"}
         try:
             if self.compose:
@@ -115,12 +122,15 @@ class Program(CamelCaseModel):
     environment: Variables = {}
     ports: list[Port] = []
     volumes: list[Volume] = []
+    labels: dict[str, str] = {}  # ignored: the agent sets its own
+    network_mode: Literal["bridge"] = "bridge"
 
 
 class _ComposeFile(CamelCaseModel):
     """The subset of the Compose format that the platform supports."""
 
     version: str = ""
+    name: str = ""  # ignored: containers are named after the workload
     services: dict[Annotated[str, Field(pattern=r"^[a-z0-9-]{1,30}$")], Program] = Field(min_length=1, max_length=20)
     volumes: dict[str, None] = {}
 

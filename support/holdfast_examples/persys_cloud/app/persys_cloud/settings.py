@@ -73,6 +73,7 @@ class Cloud(Settings):
     dispatch: Literal["background", "inline"]
     repair: Literal["on", "log-only"]
     retry_policy: Literal["backoff", "endless"]
+    documented_only: bool
 
     @property
     def dns_key_prefix(self) -> str:

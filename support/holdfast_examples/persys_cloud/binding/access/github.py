@@ -232,6 +232,21 @@ def send_invalid_callbacks(world: World, table: Any) -> InvalidRequests:
     )
 
 
+def request_without_sign_in(world: World) -> InvalidRequests:
+    """Request the repositories with no token and with a self-made one. GitHub is not called."""
+    cloud = cloud_of(world)
+    claims = {"sub": "nobody", "Name": "nobody", "UserID": 1, "exp": int(cloud.now()) + 600}
+    tokens = {"no token": "", "a self-made token": jwt.sign_claims(claims, secrets.token_hex())}
+    return send_invalid_requests(
+        world,
+        "A request for the repositories",
+        [_repositories_request(cloud, token) for token in tokens.values()],
+        [],
+        expected_rejections=ExpectedRejections(GATEWAY, ["bad_token"] * len(tokens)),
+        titles=list(tokens),
+    )
+
+
 def _with_other_issuer(token: str, key: str, _now: datetime) -> str:
     """Return a correctly signed copy of the JWT with a different `iss` claim."""
     return jwt.sign_claims({**jwt.claims_of(token), "iss": "somebody-else"}, key)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections import Counter
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
@@ -23,8 +24,10 @@ OUT_OF_SERVICE = "the schedulers were taken out of service"
 _SETTLE_S = 1.0  # time for an agent to create the container, in case a rejected order was stored anyway
 _REJECTION_METRICS = ("tls_refused_total", "auth_refused_total")
 _REJECTION_EVENTS = ("tls_refused", "auth_refused", "signin_refused")
+# A log line about a failed authentication, in any format: a failed TLS handshake, an event, or the HTTP status.
+_REJECTION_LINE = re.compile(r"(?i)handshake error|(tls|auth|signin)_refused|verification failed|[ :]40[13]([ ,]|$)")
 # Fields of a record that change over time without any request.
-_VOLATILE_FIELDS = ("statusUpdatedAt", "nextRetryAt", "retryCount", "inactiveSince", "status")
+_VOLATILE_FIELDS = ("statusUpdatedAt", "nextRetryAt", "retryCount", "inactiveSince", "status", "logs", "metadata")
 _VALID_ACCEPTED = CloudCheck("the valid request accepted and executed", "A valid request was not accepted")
 _RECORDED = CloudCheck(
     "each rejection in the metrics and the log, with its reason", "A rejected request was not counted or not logged"
@@ -49,6 +52,7 @@ class RejectionResponses(HttpResponses):
     undone: Callable[[], Sequence[str]] = list  # lists the effects of the valid requests that are still missing
     expected_rejections: ExpectedRejections | None = None
     counted_before: Mapping[str, float] = field(default_factory=dict)
+    logged_before: frozenset[str] = frozenset()  # the rejecting component's lines about earlier rejections
 
     def late_or_failed(self, limit: float) -> Sequence[str]:
         """Return a problem for each response that took longer than `limit` seconds.
@@ -88,12 +92,15 @@ def send_invalid_requests(
     counts_before = (
         _count_rejections(cloud, expected_rejections.part) if expected_rejections and cloud.own.cloud_telemetry else {}
     )
+    logged_before = _rejection_lines(cloud, expected_rejections.part) if expected_rejections else frozenset()
     concurrency = 1 if sequential else 0
     responses = cloud.send_all(requests() if callable(requests) else requests, concurrency)
     valid_responses = cloud.send_all(valid_requests() if callable(valid_requests) else valid_requests, concurrency)
     start_limit_timer(world)
     world.things.put(
-        RejectionResponses(responses, valid_responses, find_missing_effects, expected_rejections, counts_before)
+        RejectionResponses(
+            responses, valid_responses, find_missing_effects, expected_rejections, counts_before, logged_before
+        )
     )
 
     def find_changes() -> list[str]:
@@ -135,6 +142,31 @@ def _count_rejections(cloud: Cloud, part: str) -> dict[str, float]:
         for reason in snapshot.labels(part, metric):
             totals[reason] = snapshot.total(part, metric, reason)
     return totals
+
+
+def _rejection_lines(cloud: Cloud, part: str) -> frozenset[str]:
+    return frozenset(filter(_REJECTION_LINE.search, cloud.read_component_log(part).splitlines()))
+
+
+def count_logged_rejections(world: World) -> tuple[str, int, int]:
+    """Return the component that had to reject the latest requests, its new log lines about that, and the requests."""
+    results = world.things.get(RejectionResponses)
+    if results.expected_rejections is None:
+        raise Unknown("this step does not apply: no component is expected to log this kind of rejection")
+    part = results.expected_rejections.part
+    return part, len(_rejection_lines(cloud_of(world), part) - results.logged_before), len(results.answers)
+
+
+def assert_rejections_logged(world: World, limit: float) -> None:
+    """Raise Broken unless the log gains a line about a failed authentication for each request, in any format."""
+
+    def complaints() -> list[str]:
+        part, logged, sent = count_logged_rejections(world)
+        return [] if logged >= sent else [f"the {part} has logged only {logged} of {sent} rejections"]
+
+    CloudCheck("a log line for each rejection", "A rejected request was not logged").assert_within(
+        world, limit, complaints
+    )
 
 
 def assert_valid_request_accepted(world: World) -> None:

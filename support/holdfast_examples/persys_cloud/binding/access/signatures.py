@@ -16,6 +16,9 @@ from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime
 from typing import Any
 
+from cryptography.hazmat.primitives import hashes, serialization
+from cryptography.hazmat.primitives.asymmetric import padding, rsa
+
 from holdfast import Pod, Unknown, World, expect
 from holdfast_examples.common.binding.capabilities import require_capabilities
 from holdfast_examples.common.binding.mistake_tables import read_mistakes
@@ -30,6 +33,7 @@ from holdfast_examples.persys_cloud.binding.access.rejected_requests import (
 )
 from holdfast_examples.persys_cloud.binding.checks import CloudCheck, parse_timestamp
 from holdfast_examples.persys_cloud.binding.cloud import FAKE_SERVER_PREFIX, Cloud, Order, cloud_of
+from holdfast_examples.persys_cloud.binding.operating.order_traffic import ORDER_PATH
 from holdfast_examples.persys_cloud.binding.settings import AGENT, SCHEDULER
 from holdfast_examples.persys_cloud.binding.tls_requests import EndpointRequest, TlsEndpoint
 from holdfast_examples.persys_cloud.binding.workloads import kinds, ordering
@@ -121,7 +125,7 @@ def _build_server_message(cloud: Cloud, path: str, name: str, fields: Mapping[st
 def _build_registration(cloud: Cloud, address: tuple[str, int] = _UNUSED_ADDRESS, **overrides: Any) -> UnsignedMessage:
     """Build the registration message of a new fake server. `overrides` replace fields of its body."""
     name = FAKE_SERVER_PREFIX + cloud.new_id()
-    fields = {"ipAddress": address[0], "agentPort": address[1], "hostname": name, "labels": kinds.pinning_labels(name)}
+    fields = {"ipAddress": address[0], "agentPort": address[1], "hostname": name, "labels": {"node": name}}
     sizes = {"totalCpu": _TINY_RESOURCES["cpu_usage"], "totalMemory": _TINY_RESOURCES["memory_usage"]}
     return _build_server_message(cloud, REGISTER_PATH, name, fields | sizes | overrides)
 
@@ -201,6 +205,55 @@ def _forgery_sender(
         )
 
     return send_forgeries
+
+
+def send_commands_of_stranger(world: World) -> InvalidRequests:
+    """Send an agent one unsigned command and one signed with new keys, and then a valid order through the gateway.
+
+    The second has both kinds of signature: the HMAC of the team's document, and the published product's RSA.
+    """
+    cloud = cloud_of(world)
+    pod, names = _choose_agent(cloud), [cloud.new_id(), cloud.new_id()]
+    endpoint = cloud.http_endpoint(AGENT, pod)
+    unsigned_body, signed_body = (
+        json.dumps({"workloadId": name, "name": name, "image": cloud.own.web_image, "detach": True}) for name in names
+    )
+    key = rsa.generate_private_key(65537, 2048)
+    public_key = key.public_key().public_bytes(
+        serialization.Encoding.PEM, serialization.PublicFormat.SubjectPublicKeyInfo
+    )
+    rsa_signature = key.sign(signed_body.encode(), padding.PKCS1v15(), hashes.SHA256())
+
+    def build_requests() -> list[EndpointRequest]:
+        message = UnsignedMessage(
+            endpoint, RUN_PATH, pod.name, _SENDER, signed_body, names[1], cloud.now(), secrets.token_bytes()
+        )
+        headers = {
+            **message.signed().http_request.headers,
+            "X-Scheduler-Signature": base64.b64encode(rsa_signature).decode(),
+            "X-Scheduler-PublicKey": public_key.hex(),
+        }
+        return [
+            endpoint.build_request("POST", RUN_PATH, unsigned_body),
+            endpoint.build_request("POST", RUN_PATH, signed_body, headers),
+        ]
+
+    order = kinds.order_body(cloud, labels=cloud.pinning_labels(pod.name))
+
+    def find_missing_container() -> list[str]:
+        is_running = any(container.running for container in cloud.engines.containers(order["id"]))
+        return [] if is_running else [f"{pod.name} has not carried out the scheduler's own command"]
+
+    return send_invalid_requests(
+        world,
+        "A command",
+        build_requests,
+        names,
+        valid_requests=[cloud.gateway.build_request("POST", ORDER_PATH, order)],
+        find_missing_effects=find_missing_container,
+        expected_rejections=ExpectedRejections(AGENT, ["auth_missing", "auth_signature"]),
+        titles=["no signature", "a stranger's key"],
+    )
 
 
 _REGISTRATION_MISTAKES: Mapping[str, Mapping[str, Any]] = {
@@ -327,7 +380,7 @@ def order_on_decoy_server(world: World) -> None:
     cloud.current_server = _register_fake_server(cloud, (decoy.address, decoy.port))
     ordering.place_orders(
         world,
-        [Order(kinds.order_body(cloud, labels=kinds.pinning_labels(cloud.current_server), resources=_TINY_RESOURCES))],
+        [Order(kinds.order_body(cloud, labels={"node": cloud.current_server}, resources=_TINY_RESOURCES))],
     )
 
 
@@ -376,6 +429,7 @@ FORGERY_ACTIONS: Mapping[str, Callable[[World, Any], InvalidRequests]] = {
     "a caller sends one heartbeat to a scheduler": _forgery_sender("A heartbeat", SCHEDULER, _prepare_heartbeat),
 }
 INVALID_MESSAGES: Mapping[str, Callable[[World], InvalidRequests]] = {
+    "an agent one unsigned command, and one with a stranger's key": send_commands_of_stranger,
     "a command that was obeyed before": replay_command,
     "a command that was signed more than 10 seconds ago": lambda world: send_command_outside_window(world, -1),
     "a command that was signed more than 10 seconds ahead": lambda world: send_command_outside_window(world, 1),

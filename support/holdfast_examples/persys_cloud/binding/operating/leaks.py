@@ -17,7 +17,8 @@ from holdfast_examples.persys_cloud.binding.settings import DATABASE, PROGRAMS
 from holdfast_examples.persys_cloud.binding.workloads import kinds, ordering
 
 MEMORY, FILES, THREADS = "process_resident_memory_bytes", "process_open_fds", "process_threads"
-_SAMPLED_METRICS = (MEMORY, "process_cpu_seconds_total", FILES, THREADS, "etcd_mvcc_db_total_size_in_bytes")
+_DATABASE_SIZE = "etcd_mvcc_db_total_size_in_bytes"
+_SAMPLED_METRICS = (MEMORY, "process_cpu_seconds_total", FILES, THREADS, _DATABASE_SIZE)
 _BATCH_SIZE = 25
 _WARM_UP_WORKLOADS = 25
 _COMPARED_ORDERS = 50  # at the start and at the end
@@ -58,7 +59,8 @@ class ResourceUsage:
     def find_leaks(self, baseline: ResourceUsage) -> Iterator[str]:
         """Yield a problem for each resource whose usage has not returned to the baseline."""
         # This leaves out etcd, which keeps its history in memory. Its metrics only appear in the report.
-        checked = {pod: values for pod, values in baseline.sample.metrics.items() if THREADS in values}
+        measured = {pod: values for pod, values in baseline.sample.metrics.items() if MEMORY in values}
+        checked = {pod: values for pod, values in measured.items() if _DATABASE_SIZE not in values}
         for pod, before in checked.items():
             now = self.sample.metrics.get(pod)
             if now is None:
@@ -69,7 +71,7 @@ class ResourceUsage:
                 now_mb = now[MEMORY] / _MEGABYTE
                 yield f"the memory usage of {pod} grew from {before_mb:.0f} MB to {now_mb:.0f} MB"
             for metric, tolerance, noun in ((FILES, _SPARE_FILES, "open files"), (THREADS, _SPARE_THREADS, "threads")):
-                if now[metric] > before[metric] + tolerance:
+                if metric in before and now[metric] > before[metric] + tolerance:
                     yield f"{pod} has {now[metric]:g} {noun}, up from {before[metric]:g}"
         for server, kilobytes in self.disks.items():
             growth = kilobytes - baseline.disks.get(server, 0)
@@ -78,7 +80,7 @@ class ResourceUsage:
         if self.records > baseline.records:
             yield f"{self.records - baseline.records} records are left in the database"
         if not checked:
-            yield f"no component exports {THREADS}, so memory, files and threads cannot be checked"
+            yield f"no component exports {MEMORY}, so memory, files and threads cannot be checked"
 
 
 @dataclass(slots=True)
@@ -96,6 +98,8 @@ def _take_sample(world: World) -> UsageSample:
     by_pod = {}
     for (_, pod), page in pages.items():
         by_pod[pod] = {name: page[name, ""] for name in _SAMPLED_METRICS if (name, "") in page}
+        if ("go_threads", "") in page:
+            by_pod[pod].setdefault(THREADS, page["go_threads", ""])
     return UsageSample(time.monotonic(), by_pod)
 
 
@@ -110,18 +114,34 @@ def _run_batch(world: World, samples: list[UsageSample]) -> list[Order]:
     cloud = cloud_of(world)
     orders = [kinds.job(cloud, PRINT_BYTES=_JOB_OUTPUT_BYTES, RUN_SECONDS=_JOB_DURATION_S) for _ in range(_BATCH_SIZE)]
 
+    def sample_if_due() -> None:
+        if not samples or time.monotonic() - samples[-1].at > _SAMPLE_INTERVAL_S:
+            samples.append(_take_sample(world))
+
+    def find_unstarted_ids() -> list[str]:
+        sample_if_due()
+        running = {container.workload for container in cloud.engines.containers(cloud.prefix) if container.running}
+        return [order.id for order in orders if order.id not in running]
+
     def wait_while(is_pending: Callable[[Record | None], bool]) -> None:
         """Wait until `is_pending` is false for every job's record, and keep sampling the resource usage."""
 
         def find_pending_ids() -> list[str]:
-            if not samples or time.monotonic() - samples[-1].at > _SAMPLE_INTERVAL_S:
-                samples.append(_take_sample(world))
+            sample_if_due()
             records = cloud.records.read(WORKLOADS + cloud.prefix)
             return [order.id for order in orders if is_pending(records.get(order.id))]
 
         _BATCH_DONE.assert_eventually(world, find_pending_ids, world.suite.limits.at_rest)
 
     ordering.place_orders(world, orders, concurrency=1)
+    if not (cloud.own.workload_routes and cloud.own.output):  # then holdfast removes them as an administrator would
+        _BATCH_DONE.assert_eventually(world, find_unstarted_ids, world.suite.limits.at_rest)
+        cloud.records.delete(WORKLOADS + cloud.prefix)
+        for container in cloud.engines.containers(cloud.prefix):
+            cloud.engines.delete(container)
+            sample_if_due()
+        cloud.responses.clear()
+        return orders
     wait_while(lambda record: not record or record["status"] != RUNNING)
     log_requests = [
         cloud.gateway.build_request("GET", f"/workloads/{order.id}/logs?tail={_TAIL_LINES}") for order in orders
@@ -139,6 +159,9 @@ def run_leak_test(world: World, count: int) -> LeakMeasurements:
     for _ in range(_WARM_UP_WORKLOADS // _BATCH_SIZE):
         _run_batch(world, [])
     measurements = LeakMeasurements(measure_usage(world))
+    for pod, values in measurements.baseline.sample.metrics.items():
+        if MEMORY not in values:
+            world.remarks.append(f"{pod} exports no {MEMORY}, so its memory, files and threads were not checked.")
     while len(measurements.order_durations) < count:
         measurements.order_durations += [
             order.responses[0].seconds for order in _run_batch(world, measurements.samples)

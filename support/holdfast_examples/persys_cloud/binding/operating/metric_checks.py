@@ -41,6 +41,13 @@ class MetricsSnapshot:
         """Return the sum, over a component's pods, of a metric's series that have all the given label values."""
         return sum(value for _, value in self.series(part, name, *label_values))
 
+    def requests_to(self, part: str, path: str) -> float:
+        """Return the sum of a component's metrics *requests_total that have this path as a label."""
+        names: set[str] = set()
+        for page in self.by_pod.values():
+            names.update(name for name, _ in page if name.endswith("requests_total"))
+        return sum(self.total(part, name, path) for name in names)
+
     def labels(self, part: str, name: str) -> set[str]:
         """Return every label value that occurs in a component's metric."""
         values: set[str] = set()
@@ -51,7 +58,6 @@ class MetricsSnapshot:
 
 def scrape_metrics(cloud: Cloud, parts: Sequence[str]) -> MetricsSnapshot:
     """Scrape /metrics from every ready pod of these components. Raise Unknown if a scrape fails."""
-    require_capabilities(cloud.profile, "cloud_telemetry")
     keys = []
     requests = []
     for part in parts:
@@ -123,6 +129,17 @@ class MetricsComparison:
         if self.after.slowest_scrape_s > _MAX_SCRAPE_S:
             yield f"reading the metrics took {self.after.slowest_scrape_s:.1f} s; the limit is {_MAX_SCRAPE_S:g} s"
 
+    def order_count_problems(self) -> Iterator[str]:
+        """Yield a problem for each component without metrics, and unless some counter shows each order, by its path."""
+        for part in ALL_COMPONENTS:
+            if not any(page for (component, _), page in self.after.by_pod.items() if component == part):
+                yield f"the {part} exports no metric"
+        orders = self.expected_increases[GATEWAY, "http_requests_total", ORDER_PATH]
+        for part in (GATEWAY, SCHEDULER):
+            counted = self.after.requests_to(part, ORDER_PATH) - self.before.requests_to(part, ORDER_PATH)
+            if counted != orders:
+                yield f"the {part}'s metrics counted {counted:g} orders instead of {orders}"
+
     def cardinality_problems(self) -> Iterator[str]:
         """Yield a problem for each gateway, scheduler or agent metric that gains time series with each workload."""
         for (part, pod), page in self.after.by_pod.items():
@@ -158,9 +175,20 @@ def compare_metrics(world: World) -> MetricsComparison:
     return MetricsComparison(baseline.before, scrape_metrics(cloud, ALL_COMPONENTS), rises, levels, cloud.prefix)
 
 
+def compare_example_metrics(world: World) -> MetricsComparison:
+    """Compare the metrics by the example's names. Skip the scenario if the installation has others."""
+    require_capabilities(world.installation.profile, "cloud_telemetry")
+    return compare_metrics(world)
+
+
 def assert_metrics_match_activity(world: World) -> None:
     """Wait until the metrics show exactly the scenario's requests, workloads and repairs, or raise Broken."""
-    _ACCURATE.assert_eventually(world, lambda: compare_metrics(world).complaints())
+    _ACCURATE.assert_eventually(world, lambda: compare_example_metrics(world).complaints())
+
+
+def assert_orders_counted(world: World) -> None:
+    """Wait until all components export metrics and those count the scenario's orders, or raise Broken."""
+    _ACCURATE.assert_eventually(world, lambda: compare_metrics(world).order_count_problems())
 
 
 def assert_no_new_series(world: World) -> None:

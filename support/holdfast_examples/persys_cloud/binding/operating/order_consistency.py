@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections import Counter
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass
@@ -15,11 +16,12 @@ from holdfast_examples.persys_cloud.binding.operating.order_traffic import Order
 from holdfast_examples.persys_cloud.binding.records import WORKLOADS
 
 _UNAVAILABLE = (503, 504)
+_ERROR_TEXT = re.compile(r'"error": ?"\w')
 _CONSISTENT = CloudCheck(
     "one record and one running container for each accepted order",
     "An accepted order is lost, duplicated or not running",
 )
-_REASON_GIVEN = CloudCheck("orders rejected with an error code", "Customers were not told why they cannot order")
+_REASON_GIVEN = CloudCheck("orders rejected with a reason", "Customers were not told why they cannot order")
 
 
 @dataclass(frozen=True, slots=True)
@@ -119,10 +121,17 @@ def assert_responses_in_time(world: World, limit: float) -> None:
     )
 
 
+def _gives_reason(attempt: Attempt) -> bool:
+    """Return whether a response is 503 or 504 with an error code, or a server error with a text in place of a code."""
+    if attempt.status in _UNAVAILABLE and '"code"' in attempt.error:
+        return True
+    return attempt.status >= 500 and bool(_ERROR_TEXT.search(attempt.error))
+
+
 def assert_rejected_with_reason(world: World) -> None:
-    """Raise Broken unless orders were rejected during the fault, each with HTTP 503 or 504 and an error code."""
+    """Raise Broken unless orders were rejected during the fault, each with a reason."""
     refused = [attempt for attempt in attempts_since_fault(world) if not attempt.ok]
-    unclear = [attempt for attempt in refused if attempt.status not in _UNAVAILABLE or '"code"' not in attempt.error]
+    unclear = [attempt for attempt in refused if not _gives_reason(attempt)]
     _REASON_GIVEN.assert_now(
         {f"{attempt.status} {attempt.error}" for attempt in unclear} if refused else ["every order was accepted"]
     )

@@ -100,6 +100,25 @@ def assert_events_logged_in_order(world: World, limit: float) -> None:
     _IN_ORDER.assert_within(world, limit, lambda: read_order_log(world).complaints())
 
 
+def read_plain_logs(world: World) -> tuple[Mapping[str, str], str]:
+    """Return the text that each component has logged during the scenario, and the current workload's id."""
+    cloud = cloud_of(world)
+    return {part: cloud.read_component_log(part) for part in PROGRAMS}, cloud.current_order.id
+
+
+def assert_order_logged(world: World, limit: float) -> None:
+    """Raise Broken unless the gateway logs the order's path, and scheduler and agent its workload, in any format."""
+
+    def complaints() -> Iterator[str]:
+        logs, workload_id = read_plain_logs(world)
+        for part, text in {GATEWAY: ORDER_PATH, SCHEDULER: workload_id, AGENT: workload_id}.items():
+            if text not in logs[part]:
+                yield f"the log of the {part} does not mention {text}"
+
+    start_limit_timer(world)
+    CloudCheck("the order in each component's log", _IN_ORDER.headline).assert_within(world, limit, complaints)
+
+
 def request_with_invalid_id(world: World) -> RequestBatch:
     """Request the list of workloads with a malformed request ID."""
     require_capabilities(world.installation.profile, "cloud_telemetry")

@@ -19,7 +19,7 @@ from holdfast.plugin.traffic import (
 from holdfast_examples.common.binding.capabilities import require_capabilities
 from holdfast_examples.common.binding.responses import has_http_status
 from holdfast_examples.persys_cloud.binding.checks import CloudCheck
-from holdfast_examples.persys_cloud.binding.cloud import Cloud
+from holdfast_examples.persys_cloud.binding.cloud import ORDER_NAME, Cloud
 from holdfast_examples.persys_cloud.binding.tls_requests import RESPONSE_TIMEOUT_S
 
 ORDER_PATH = "/workloads/schedule"
@@ -27,6 +27,7 @@ ORDER_PATH = "/workloads/schedule"
 # That measures availability to a twentieth of a second, and shows that no order is executed twice.
 _ORDERS_PER_S = 20
 _REPEATS = 30  # gives two new orders every three seconds
+_SLOWDOWN = 4  # of both, on other servers: the published product's agent starts a process for every repeated order
 _MIN_SUCCESSES = 40  # before and after a fault: two seconds of traffic
 _MIN_REQUESTS_IN_RELEASE = 1500  # 30 seconds of traffic
 _DISTINCT_ORDERS = 130  # fit on two servers; after that, the ids repeat from the start
@@ -58,12 +59,11 @@ class OrderTraffic(Traffic):
 
 def _order_body(cloud: Cloud, workload_id: str) -> dict[str, str]:
     """Return the JSON body of an order for a web server."""
-    return {"id": workload_id, "name": "acceptance test", "type": "docker-container", "image": cloud.own.web_image}
+    return {"id": workload_id, "name": ORDER_NAME, "type": "docker-container", "image": cloud.own.web_image}
 
 
 def _place_trial_order(cloud: Cloud) -> dict[str, str]:
     """Send one order to check that ordering works, and return its body. Raise Broken if it is not accepted."""
-    require_capabilities(cloud.profile, "answer_fields")
     body = _order_body(cloud, cloud.new_id())
     response = cloud.send_request(cloud.gateway.build_request("POST", ORDER_PATH, body))
     headline = "An order was not accepted, although no fault was injected"
@@ -77,17 +77,18 @@ def _place_trial_order(cloud: Cloud) -> dict[str, str]:
 def _start_order_traffic(cloud: Cloud) -> Traffic:
     """Start a probe that keeps ordering workloads, and sends each order many times."""
     _place_trial_order(cloud)
+    slowdown = 1 if cloud.own.example_servers else _SLOWDOWN
     ids = []
     for _ in range(_DISTINCT_ORDERS):
-        ids += [cloud.new_id()] * _REPEATS
+        ids += [cloud.new_id()] * (_REPEATS // slowdown)
     gateway = cloud.gateway
     probe = WriteProbe(
         "orders",
-        _ORDERS_PER_S,
+        _ORDERS_PER_S / slowdown,
         [gateway.base + ORDER_PATH],
         {},
         _order_body(cloud, "{id}"),
-        {"id": "workloadId"},
+        {},
         placeholders={"id": ids},
         expect_status=(200,),
         rejected=_REJECTIONS,
@@ -95,8 +96,9 @@ def _start_order_traffic(cloud: Cloud) -> Traffic:
         tls=gateway.tls,
     )
     run = cloud.observer.start(ProbePlan([probe], MAX_PROBE_RUN_S, spares="always"))
+    successes = _MIN_SUCCESSES // slowdown
     spec = TrafficSpec(
-        titles=_TITLES, writes_noun="orders", min_successes=_MIN_SUCCESSES, min_requests_since_fault=_MIN_SUCCESSES
+        titles=_TITLES, writes_noun="orders", min_successes=successes, min_requests_since_fault=successes
     )
     return OrderTraffic(run, "", probe.name, specification=spec, ids=ids)
 

@@ -61,7 +61,7 @@ def order_steadily(world: World, per_minute: int, seconds: float) -> OrderStream
 
 
 def _remove_started_workloads(cloud: Cloud, stream: OrderStream) -> None:
-    """Record which workloads of the load test are running, and remove them.
+    """Record which workloads of the load test are running, and remove them if the gateway can.
 
     Removing them all at the end would delay the scenarios that run in parallel.
     """
@@ -73,7 +73,8 @@ def _remove_started_workloads(cloud: Cloud, stream: OrderStream) -> None:
             if not workload_state.status_problems(state, RUNNING)
         ]
         stream.started_ids.update(running)
-        cloud.send_all([cloud.gateway.build_request("DELETE", f"/workloads/{name}") for name in running])
+        if cloud.own.workload_routes:
+            cloud.send_all([cloud.gateway.build_request("DELETE", f"/workloads/{name}") for name in running])
 
 
 @dataclass(frozen=True, slots=True)

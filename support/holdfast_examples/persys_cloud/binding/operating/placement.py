@@ -58,13 +58,16 @@ def _active_servers(cloud: Cloud) -> dict[str, Record]:
 def order_by_label(world: World) -> None:
     """Request a workload whose label selector matches only the last server, which becomes the current server."""
     cloud = cloud_of(world)
-    *others, (last_name, last) = _active_servers(cloud).items()
+    # The published product takes the first suitable server by id, so the last by id shows whether labels count.
+    *others, (last_name, last) = sorted(_active_servers(cloud).items(), key=lambda item: str(item[1]["nodeId"]))
     cloud.current_server = last_name
     unique_labels = []
     for label in last["labels"].items():
         if all(label not in server["labels"].items() for _, server in others):
             unique_labels.append(label)
-    ordering.place_orders(world, [kinds.web_server(cloud, labels=dict(unique_labels[:1]))])
+    ordering.place_orders(
+        world, [kinds.web_server(cloud, labels=dict(unique_labels[:1]) or cloud.pinning_labels(last_name))]
+    )
 
 
 def order_taken_port(world: World) -> None:
@@ -73,7 +76,7 @@ def order_taken_port(world: World) -> None:
     *others, cloud.current_server = _active_servers(cloud)
     port = cloud.new_port()
     ordering.place_orders(
-        world, [kinds.web_server(cloud, port, labels=kinds.pinning_labels(name)) for name in others], meant=False
+        world, [kinds.web_server(cloud, port, labels=cloud.pinning_labels(name)) for name in others], meant=False
     )
     ordering.place_orders(world, [kinds.web_server(cloud, port)])
 
@@ -98,13 +101,22 @@ def order_unknown_label(world: World) -> InvalidRequests:
     )
 
 
+def order_too_much_memory(world: World) -> InvalidRequests:
+    """Order a web server that asks for twice the memory of the largest server. It does not use that memory."""
+    cloud = cloud_of(world)
+    megabytes = 2 * max(server["totalMemory"] for server in cloud.servers().values())
+    body = kinds.order_body(cloud, resources={"memory_usage": megabytes})
+    request = cloud.gateway.build_request("POST", ORDER_PATH, body)
+    return send_invalid_requests(world, "An order for more memory than any server has", [request], [body["id"]])
+
+
 def order_for_this_server(world: World) -> InvalidRequests:
     """Order a workload that can only run on the scenario's current server, which is down."""
     cloud = cloud_of(world)
     expected_reasons = dict.fromkeys(_active_servers(cloud), ("label_mismatch",)) | {
         cloud.current_server: ("inactive",)
     }
-    return _send_unplaceable_order(world, kinds.pinning_labels(cloud.current_server), expected_reasons)
+    return _send_unplaceable_order(world, cloud.pinning_labels(cloud.current_server), expected_reasons)
 
 
 def assert_reason_per_server(world: World) -> None:
@@ -120,10 +132,12 @@ def read_workload_placement(world: World) -> tuple[Mapping[str, Sequence[str]], 
     name = cloud.current_order.id
     servers_by_source = {
         "the response": [cloud.current_order.server],
-        "the record": [record["nodeId"] for record in cloud.records.read(WORKLOADS + name).values()],
+        "the record": [record["nodeId"] for record in cloud.read_workloads(name).values()],
         "the engines": [container.server for container in cloud.engines.containers(name)],
-        "the log": [line["node_id"] for line in cloud.read_log_events(SCHEDULER, event="placed", workload_id=name)],
     }
+    if cloud.own.cloud_telemetry:
+        placements = cloud.read_log_events(SCHEDULER, event="placed", workload_id=name)
+        servers_by_source["the log"] = [line["node_id"] for line in placements]
     return servers_by_source, cloud.current_server
 
 

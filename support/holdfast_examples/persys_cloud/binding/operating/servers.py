@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import ClassVar
 
 from holdfast import ScenarioFaults, Unknown, World, format_value
 from holdfast.plugin.checks import Inspection
-from holdfast_examples.common.binding.capabilities import require_capabilities
 from holdfast_examples.persys_cloud.binding import dns
 from holdfast_examples.persys_cloud.binding.access.signatures import agent_start_time
 from holdfast_examples.persys_cloud.binding.checks import CloudCheck, parse_timestamp
@@ -21,6 +21,8 @@ from holdfast_examples.persys_cloud.binding.workloads import kinds, ordering, wo
 from holdfast_examples.persys_cloud.binding.workloads.workload_state import WorkloadState
 
 _MAX_HEARTBEAT_AGE_S = 6.0  # three heartbeats
+_PUBLISHED_MAX_HEARTBEAT_AGE_S = 300.0  # its agents send one every four minutes
+_LABEL_VARIABLES = {"env": "NODE_ENV", "region": "NODE_REGION", "app": "NODE_APP"}  # of the published product's agent
 _SETTINGS = ("NODE_CPU", "NODE_MEMORY_MB", "NODE_LABELS")
 _WORKLOADS_PER_SERVER = 2  # enough for every server to get some when nothing else runs
 _BUSY_RUNNING, _BUSY_PENDING = 3, 11  # workloads on a busy server
@@ -42,6 +44,7 @@ class ServerListing(Inspection):
     expected: Mapping[str, Record]  # server -> fields that the list must have
     dns_addresses: Mapping[str, str]  # server -> address in DNS
     now: float
+    max_heartbeat_age_s: float = _MAX_HEARTBEAT_AGE_S
 
     def differences(self) -> Sequence[str]:
         """Return the errors in the server list. A removed server may still be listed, but only as inactive."""
@@ -63,10 +66,12 @@ class ServerListing(Inspection):
             return
         entry = entries[0]
         for key, value in expected.items():
-            if entry.get(key) != value:
-                yield f"{key} is listed as {entry.get(key)} instead of {value}"
+            field, _, label = key.partition(".")  # "labels.region" names one label
+            listed = entry.get(field, {}).get(label) if label else entry.get(field)
+            if listed != value:
+                yield f"{key} is listed as {listed} instead of {value}"
         age = self.now - parse_timestamp(entry["lastHeartbeat"])
-        if age > _MAX_HEARTBEAT_AGE_S:
+        if age > self.max_heartbeat_age_s:
             yield f"the server's last heartbeat is {age:.0f} s old"
         if self.dns_addresses[name] != expected["ipAddress"]:
             resolved = self.dns_addresses[name] or "no address"
@@ -77,33 +82,43 @@ class ServerListing(Inspection):
 
 
 def _read_expected_entry(cloud: Cloud, name: str, address: str) -> Record:
-    """Return the fields that the server list should show for a server, based on its agent's environment variables."""
-    result = cloud.platform.exec(
-        cloud.namespace, name, ["printenv", *_SETTINGS], container=cloud.profile.entry(AGENT).container
-    )
-    if result.code:
-        raise Unknown(f"the agent of {name} lacks one of the settings {', '.join(_SETTINGS)}")
-    cpu, memory, labels_json = result.stdout.split("\n", len(_SETTINGS) - 1)
-    labels_by_server = json.loads(labels_json)
-    labels = labels_by_server.get(name, labels_by_server.get("*", {})) | kinds.pinning_labels(name)
-    return {
-        "status": "active",
-        "ipAddress": address,
-        "totalCpu": float(cpu),
-        "totalMemory": int(memory),
-        "labels": labels,
-    }
+    """Return the fields that the server list should show: the size that the agent declares, or else its machine's."""
+
+    def run(*command: str) -> str:
+        container = cloud.profile.entry(AGENT).container
+        return cloud.platform.exec(cloud.namespace, name, command, container=container).stdout.strip()
+
+    entry: dict[str, object] = {"status": "active", "ipAddress": address}
+    declared = run("printenv", *_SETTINGS).split("\n", len(_SETTINGS) - 1)
+    if len(declared) == len(_SETTINGS):
+        cpu, memory, labels_json = declared
+        labels_by_server = json.loads(labels_json)
+        labels = labels_by_server.get(name, labels_by_server.get("*", {}))
+        if cloud.own.example_servers:
+            labels |= cloud.pinning_labels(name)
+        return entry | {"totalCpu": float(cpu), "totalMemory": int(memory), "labels": labels}
+    machine = run("cat", "/proc/cpuinfo", "/proc/meminfo")
+    kilobytes = re.search(r"(?m)^MemTotal:\s+(\d+)", machine)
+    if not kilobytes:
+        raise Unknown(f"the size of {name} cannot be read from /proc in its agent's container")
+    for label, variable in _LABEL_VARIABLES.items():
+        if value := run("printenv", variable):
+            entry[f"labels.{label}"] = value
+    return entry | {"totalCpu": len(re.findall(r"(?m)^processor", machine)), "totalMemory": int(kilobytes[1]) // 1024}
 
 
 def read_server_listing(world: World) -> ServerListing:
     """Read the platform's server list, and the settings and DNS address of every ready agent."""
-    require_capabilities(world.installation.profile, "example_servers")
     cloud = cloud_of(world)
     expected = {pod.name: _read_expected_entry(cloud, pod.name, pod.ip) for pod in cloud.parts.ready_pods(AGENT)}
-    addresses = {
-        name: "".join(service_discovery.query_dns(cloud, name, dns.TYPE_A).addresses.values()) for name in expected
-    }
-    return ServerListing(cloud.get_json_field("/nodes", "nodes"), expected, addresses, cloud.now())
+    listed, addresses = [], {}
+    for node in cloud.get_json_field("/nodes", "nodes"):
+        name = cloud.server_name(node["nodeId"])
+        listed.append(node | {"nodeId": name})
+        if name in expected:
+            addresses[name] = "".join(service_discovery.query_dns(cloud, node["nodeId"], dns.TYPE_A).addresses.values())
+    max_age_s = _MAX_HEARTBEAT_AGE_S if cloud.own.example_servers else _PUBLISHED_MAX_HEARTBEAT_AGE_S
+    return ServerListing(listed, expected, addresses, cloud.now(), max_age_s)
 
 
 @dataclass(frozen=True, slots=True)
@@ -174,7 +189,7 @@ def fill_every_server(world: World) -> None:
     cloud = cloud_of(world)
     servers = cloud.engines.servers()
     movable = [kinds.web_server(cloud) for _ in range(_WORKLOADS_PER_SERVER * len(servers))]
-    pinned = [kinds.web_server(cloud, labels=kinds.pinning_labels(name)) for name in reversed(servers)]
+    pinned = [kinds.web_server(cloud, labels=cloud.pinning_labels(name)) for name in reversed(servers)]
     ordering.place_and_wait(world, [*pinned, *movable], concurrency=1)
 
 
@@ -186,7 +201,7 @@ def keep_busy(world: World) -> None:
     running = [kinds.web_server(cloud) for _ in range(_BUSY_RUNNING)]
     pending = [kinds.repository(cloud, seconds=_CLONE_S) for _ in range(_BUSY_PENDING)]
     for order in (*running, *pending):
-        order.body["labels"], order.disrupted = kinds.pinning_labels(cloud.current_server), True
+        order.body["labels"], order.disrupted = cloud.pinning_labels(cloud.current_server), True
     ordering.place_and_wait(world, running)
     ScenarioFaults(world).prepare()  # done now, because the clones would finish while its checks run
     ordering.place_orders(world, pending)
@@ -225,7 +240,7 @@ def rescheduling_problems(state: WorkloadState) -> list[str]:
     lost_server = state.order.server
     record = state.record or {}
     still_assigned = record.get("nodeId") == lost_server
-    if state.order.body.get("labels") == kinds.pinning_labels(lost_server):
+    if state.order.body.get("labels"):
         if record.get("status") == "Unknown" and still_assigned and "no other" in record["statusReason"]:
             return []
         return [f"a workload that is pinned to the lost server is not shown as waiting ({state.order.id})"]

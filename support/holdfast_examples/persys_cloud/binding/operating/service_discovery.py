@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 import base64
+import json
+import re
 from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass
 from urllib.parse import urlsplit
 
 from holdfast import Deadline, HttpResponse, ScenarioFaults, Unknown, Workload, World, format_value
-from holdfast_examples.common.binding.capabilities import require_capabilities
 from holdfast_examples.persys_cloud.binding import dns
 from holdfast_examples.persys_cloud.binding.checks import CloudCheck, start_limit_timer
 from holdfast_examples.persys_cloud.binding.cloud import STALE_SCHEDULER, Cloud, cloud_of
@@ -49,9 +50,17 @@ def query_dns(cloud: Cloud, name: str, record_type: int) -> dns.DnsResponse:
 
 
 def resolve_schedulers(cloud: Cloud) -> dict[str, str]:
-    """Return the schedulers that are in DNS, as a mapping from name to "address:port"."""
+    """Return the schedulers that are in DNS, as a mapping from name to "address:port".
+
+    The name is that of the pod at the address, or else the one in DNS.
+    """
     response = query_dns(cloud, "_prow-scheduler", dns.TYPE_SRV)
-    return {name.partition(".")[0]: f"{response.addresses.get(name)}:{port}" for name, port in response.services}
+    pod_names = {pod.ip: pod.name for pod in cloud.parts.pods(SCHEDULER)}
+    schedulers = {}
+    for target, port in response.services:
+        address = response.addresses.get(target, "")
+        schedulers[pod_names.get(address, target.partition(".")[0])] = f"{address}:{port}"
+    return schedulers
 
 
 @dataclass(frozen=True, slots=True)
@@ -88,7 +97,6 @@ def read_scheduler_listing(world: World) -> SchedulerListing:
 
     DNS is read first, so that it is compared with a state that is at least as recent.
     """
-    require_capabilities(world.installation.profile, "status_pages")
     cloud, frozen = cloud_of(world), world.things.find(FrozenScheduler)
     listed, port = resolve_schedulers(cloud), urlsplit(cloud.schedulers.base).port
     pods = [pod for pod in cloud.parts.pods(SCHEDULER) if not pod.leaving and FrozenScheduler(pod.name) != frozen]
@@ -96,11 +104,13 @@ def read_scheduler_listing(world: World) -> SchedulerListing:
     responses = cloud.send_all(
         [cloud.secure(SCHEDULER, pod.ip).build_request("GET", "/nodes") for pod in ready], within=_TIMEOUT_S
     )
+    entries = cloud.records.read_raw(scheduler_dns_prefix(cloud).removesuffix("/"))  # the published product's only key
+    stored_addresses = {json.loads(text).get("host") for text in entries.values()}
     return SchedulerListing(
         listed,
         {pod.name: f"{pod.ip}:{port}" for pod in pods},
         [pod.name for pod in ready],
-        cloud.records.read_raw(scheduler_dns_prefix(cloud)),
+        [pod.name for pod in pods if pod.ip in stored_addresses],
         [pod.name for pod, response in zip(ready, responses, strict=True) if response.error],
         query_dns(cloud, "nobody", dns.TYPE_A).code,
     )
@@ -132,10 +142,14 @@ class GatewayDiscovery:
     def complaints(self, source: str) -> Iterator[str]:
         """Yield a problem for each gateway that does not reach a scheduler through `source` (DNS or the fallback)."""
         for name, page in self.status_pages.items():
+            if page.json_field("source") is None:
+                yield from self._address_problems(name, str(page.json_field("prow_scheduler") or ""), source)
+                continue
             listed, order = (
                 {scheduler["address"] for scheduler in page.json_field("schedulers") or ()},
                 self.orders[name],
             )
+            instances = {scheduler.get("instance") for scheduler in page.json_field("schedulers") or ()}
             if page.json_field("source") != source:
                 error = page.json_field("discoveryError") or "no error"
                 yield f"{name} finds its scheduler by {page.json_field('source')} instead of {source}: {error}"
@@ -148,17 +162,26 @@ class GatewayDiscovery:
             elif listed != set(self.in_dns.values()) or page.json_field("prow_scheduler") not in listed:
                 in_use = f"{page.json_field('prow_scheduler')} out of {format_value(sorted(listed))}"
                 yield f"{name} uses the scheduler {in_use}, but DNS lists {format_value(self.in_dns)}"
-            elif order.headers.get("x-instance") not in self.in_dns:
+            elif order.headers.get("x-instance") not in instances:
                 yield f"{name} forwarded an order to {order.headers.get('x-instance')}, which is not listed in DNS"
             elif name not in self.dns_clients:
                 yield f"the DNS server's log has no query from {name}"
         if not self.status_pages:
             yield "no gateway is ready"
 
+    def _address_problems(self, name: str, address: str, source: str) -> Iterator[str]:
+        """Check a gateway whose status page shows only the address in use. Discovery always gives an IP address."""
+        actual = DISCOVERED if re.fullmatch(r"[\d.]+:\d+", address) else CONFIGURED
+        if actual != source:
+            yield f"{name} finds its scheduler by {actual} instead of {source}: it uses {address or 'none'}"
+        elif source == DISCOVERED and address not in self.in_dns.values():
+            yield f"{name} uses the scheduler {address}, but DNS lists {format_value(self.in_dns)}"
+        elif self.orders[name].status != 200:
+            yield f"an order has failed ({name}: {self.orders[name].describe_error()})"
+
 
 def read_gateway_discovery(world: World, source: str, order: Mapping[str, object]) -> GatewayDiscovery:
     """Read each gateway's status page and send it the order, to see which scheduler it uses."""
-    require_capabilities(world.installation.profile, "status_pages")
     cloud = cloud_of(world)
     pods, pages = cloud.parts.ready_pods(GATEWAY), cloud.status_pages(GATEWAY)
     responses = cloud.send_all([cloud.secure(GATEWAY, pod.ip).build_request("POST", ORDER_PATH, order) for pod in pods])

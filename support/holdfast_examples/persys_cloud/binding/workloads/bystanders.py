@@ -79,7 +79,7 @@ def create_bystanders(world: World) -> None:
     cloud = cloud_of(world)
     healthy, stopped, finished = kinds.web_server(cloud), kinds.web_server(cloud), kinds.job(cloud)
     for order in (healthy, stopped, finished):
-        order.body["labels"] = kinds.pinning_labels(cloud.current_server)
+        order.body["labels"] = cloud.pinning_labels(cloud.current_server)
     ordering.place_and_wait(world, [healthy, stopped, finished], meant=False)
     ordering.request_state_change(world, stopped, STOPPED)
     workload_state.wait_for_expected_status(world, [stopped])

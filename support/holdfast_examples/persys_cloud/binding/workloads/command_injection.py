@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import shlex
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
@@ -63,23 +64,23 @@ def send_injection_orders(world: World) -> None:
     payloads = [f";{touch};", f"$({touch})", f"`{touch}`", f"\n{touch}\n", f"--upload-pack={touch}", f";{call};"]
     repository_url = f"{cloud.own.github}/git/test/repo.git"
     bodies = [
-        kinds.job(cloud).body | {"command": ["echo", *payloads]},
+        kinds.job(cloud).body | {"command": shlex.join(["echo", *payloads])},
         kinds.job(cloud).body | {"envVars": {f"TEXT_{index}": payload for index, payload in enumerate(payloads)}},
     ]
     for payload in payloads:
         bodies += [
             kinds.job(cloud).body | {"name": payload},
-            kinds.order_body(cloud, type=kinds.REPOSITORY, image=None, gitRepo=repository_url, branch=payload),
+            kinds.order_body(cloud, type=kinds.REPOSITORY, image=None, gitRepo=repository_url, gitBranch=payload),
             kinds.order_body(
                 cloud,
                 type=kinds.REPOSITORY,
                 image=None,
                 gitRepo=payload if payload[0] == "-" else repository_url + payload,
             ),
-            kinds.order_body(cloud, type=kinds.COMPOSE, image=None, composeDir=cloud.own.compose_folder + payload),
+            kinds.order_body(cloud, type=kinds.COMPOSE, image=None, localPath=cloud.own.compose_folder + payload),
         ]
     control = kinds.job(cloud)
-    control.body["command"] = ["sh", "-c", f"true{payloads[0]}{_search_command(cloud)}"]
+    control.body["command"] = shlex.join(["sh", "-c", f"true{payloads[0]}{_search_command(cloud)}"])
     ordering.place_and_wait(world, [control])
     ordering.send_orders(cloud, [Order(body) for body in bodies], concurrency=1)
     world.things.put(InjectionControl(control))

@@ -48,7 +48,7 @@ MISTAKES: Mapping[str, tuple[str, Callable[[Body], object]]] = {
     "a memory size below zero": ("resources", lambda body: body | {"resources": {"memory_usage": -1}}),
     "a folder of the server as volume": ("volumes", lambda body: body | {"volumes": ["/etc:/data"]}),
     "a privileged container": ("compose", _with_privileged_service),
-    "an order that is too long": ("body", lambda body: body | {"command": ["x" * 300_000]}),  # 256 KiB are allowed
+    "an order that is too long": ("body", lambda body: body | {"command": "x" * 300_000}),  # 256 KiB are allowed
 }
 # URLs, IP addresses, file paths and stack traces.
 _INTERNAL_DETAILS = re.compile(r"://|\d+\.\d+\.\d+\.\d+|(?<!\w)/\w+/|\.py\b|Traceback|\w(?:Error|Exception)\b")
@@ -91,7 +91,10 @@ def send_invalid_orders(world: World, table: Any) -> InvalidRequests:
 def error_response_problems(response: HttpResponse, field: str) -> Iterator[str]:
     """Yield a problem if an error response does not name the invalid field, or reveals internal details."""
     reported = [str(error.get("field")) for error in response.json_field("error.details.fields") or ()]
-    if field not in (name.partition(".")[0] for name in reported):
+    if isinstance(text := response.json_field("error"), str):  # an error without fields must name it in its text
+        if not re.search(rf"(?i)\b{field}\b", text):
+            yield f"the error response does not name {field}: {text}"
+    elif field not in (name.partition(".")[0] for name in reported):
         names = ", ".join(reported) or "no field"
         yield f"the error response names {names} instead of {field}"
     if leak := _INTERNAL_DETAILS.search(response.text):
@@ -127,7 +130,7 @@ class FloodResults:
         if not (self.valid_before and self.valid_during and self.invalid):
             raise Unknown("no requests were made")
         if errors := [request.error for request in self.invalid if not request.ok]:
-            yield f"{len(errors)} invalid orders were not rejected with HTTP 422: {errors[0]}"
+            yield f"{len(errors)} invalid orders were not rejected with HTTP 400 or 422: {errors[0]}"
         before_s = median(request.seconds for request in self.valid_before)
         during_s = median(request.seconds for request in self.valid_during)
         if during_s > _MAX_SLOWDOWN_FACTOR * before_s + _NEGLIGIBLE_S:
@@ -143,7 +146,7 @@ def flood_with_invalid_orders(world: World, seconds: float) -> FloodResults:
     valid_probe = HttpProbe("good", _VALID_RATE, urls, method="POST", json=order.body, tls=tls)
     invalid_body = _without_field(kinds.order_body(cloud), "image")
     invalid_probe = HttpProbe(
-        "faulty", _INVALID_RATE, urls, method="POST", json=invalid_body, expect_status=(422,), tls=tls
+        "faulty", _INVALID_RATE, urls, method="POST", json=invalid_body, expect_status=(400, 422), tls=tls
     )
     before = cloud.observer.start(ProbePlan([valid_probe], _BASELINE_S)).wait_end(_BASELINE_S + margin_s)
     during = cloud.observer.start(ProbePlan([valid_probe, invalid_probe], seconds)).wait_end(seconds + margin_s)

@@ -9,7 +9,7 @@ from functools import partial
 from typing import Any
 
 from holdfast_examples.common.binding.capabilities import require_capabilities
-from holdfast_examples.persys_cloud.binding.cloud import COMPLETED, FAILED, Cloud, Order
+from holdfast_examples.persys_cloud.binding.cloud import COMPLETED, FAILED, ORDER_NAME, Cloud, Order
 
 OrderFactory = Callable[[Cloud], Order]
 CONTAINER, COMPOSE, REPOSITORY = "docker-container", "docker-compose", "git-compose"
@@ -25,17 +25,12 @@ def order_body(cloud: Cloud, **overrides: Any) -> dict[str, Any]:
     """Return the JSON body of an order for a web server without published ports. Fields set to None are left out."""
     body = {
         "id": cloud.new_id(),
-        "name": "acceptance test",
+        "name": ORDER_NAME,
         "type": CONTAINER,
         "image": cloud.own.web_image,
         **overrides,
     }
     return {name: value for name, value in body.items() if value is not None}
-
-
-def pinning_labels(server: str) -> dict[str, str]:
-    """Return the labels that pin a workload to this server."""
-    return {"node": server}
 
 
 def web_server(cloud: Cloud, port: int = 0, **overrides: Any) -> Order:
@@ -48,15 +43,15 @@ def web_server(cloud: Cloud, port: int = 0, **overrides: Any) -> Order:
 
 def with_every_setting(cloud: Cloud) -> Order:
     """Build an order for a web server that uses every setting, including a variable with a secret."""
-    server, secret = cloud.engines.servers()[0], f"planted-{secrets.token_hex(12)}"
+    secret = f"planted-{secrets.token_hex(12)}"
     order = web_server(
         cloud,
-        command=["/bin/web", "--as-ordered"],
+        command="/bin/web --as-ordered",
         envVars={"GREETING": "good morning, a=b", "API_KEY": secret},
-        volumes=["data:/data"],
-        labels=pinning_labels(server),
         resources={"cpu_usage": 0.25, "memory_usage": 48},  # different from the defaults
     )
+    order.body["labels"] = cloud.pinning_labels(cloud.engines.servers()[0])
+    order.body["volumes"] = [f"{order.id}-data:/data"]  # the published product shares a volume between orders by name
     order.pages = [*order.pages, (order.pages[0][0], ENV_PAGE, f"API_KEY={secret}")]
     return order
 
@@ -75,7 +70,8 @@ def compose_folder(cloud: Cloud) -> Order:
     ports = {"WEB_PORT": cloud.new_port(), "WORKER_PORT": cloud.new_port()}
     checked_variables = {"DB_HOST": "db.example.org", "API_KEY": secrets.token_hex(8)}
     variables = checked_variables | {name: str(port) for name, port in ports.items()}
-    body = order_body(cloud, type=COMPOSE, image=None, composeDir=cloud.own.compose_folder, envVars=variables)
+    body = order_body(cloud, type=COMPOSE, localPath=cloud.own.compose_folder)
+    body["envVars"] = variables | {"WORKLOAD_ID": body["id"]}
     pages = []
     for port in ports.values():
         pages += [(port, ENV_PAGE, f"{name}={value}") for name, value in checked_variables.items()]
@@ -84,10 +80,12 @@ def compose_folder(cloud: Cloud) -> Order:
 
 def repository(cloud: Cloud, branch: str = "main", seconds: int = 0) -> Order:
     """Build an order for a Git branch that takes `seconds` to clone. An unknown branch is expected to fail."""
-    require_capabilities(cloud.profile, "repositories")
-    port, body = cloud.new_port(), order_body(cloud, type=REPOSITORY, image=None, branch=branch)
-    clone_marker = f"slow-{seconds * 1000}-{body['id']}"  # milliseconds
-    body |= {"gitRepo": f"{cloud.own.github}/git/{clone_marker}/test/repo.git", "envVars": {"WEB_PORT": str(port)}}
+    needs_stub = cloud.own.repositories or seconds or branch != "main"
+    require_capabilities(cloud.profile, "repositories" if needs_stub else "repository")
+    port, body = cloud.new_port(), order_body(cloud, type=REPOSITORY, gitBranch=branch)
+    clone_marker = f"slow-{seconds * 1000}-{body['id']}" if needs_stub else ""  # milliseconds
+    body["gitRepo"] = f"{cloud.own.github}/git/{clone_marker}/test/repo.git" if needs_stub else cloud.own.repository
+    body["envVars"] = {"WEB_PORT": str(port), "WORKLOAD_ID": body["id"]}
     if branch not in _PAGE_TEXT_BY_BRANCH:
         return Order(body, FAILED, expected_reason=branch)
     return Order(
@@ -97,8 +95,9 @@ def repository(cloud: Cloud, branch: str = "main", seconds: int = 0) -> Order:
 
 def _out_of_memory_job(cloud: Cloud) -> Order:
     """Build an order for a job that exceeds its memory limit and is killed."""
+    require_capabilities(cloud.profile, "example_servers")  # without a memory limit, it would exhaust its server
     order = job(cloud, _OOM_EXIT_CODE)
-    order.body["command"] = ["tail", "/dev/zero"]  # buffers an endless line
+    order.body["command"] = "tail /dev/zero"  # buffers an endless line
     return order
 
 
@@ -107,7 +106,7 @@ def _large_web_server(cloud: Cloud) -> Order:
     name, server = min(cloud.servers().items())
     return web_server(
         cloud,
-        labels=pinning_labels(name),
+        labels=cloud.pinning_labels(name),
         volumes=["data:/data"],
         resources={"memory_usage": int(_LARGE_MEMORY_SHARE * server["totalMemory"])},
     )
@@ -138,6 +137,7 @@ KINDS: Mapping[str, OrderFactory] = {
     "a web server that takes most of a server": _large_web_server,
     "a job that succeeds": partial(job, PRINT_LINES=20, RUN_SECONDS=2),
     "a job that ends with an error": partial(job, code=_ERROR_EXIT_CODE, PRINT_LINES=7, RUN_SECONDS=2),
+    "a job that runs for 20 seconds": partial(job, PRINT_LINES=20, RUN_SECONDS=20),
     "a job that prints 5 MB": partial(job, PRINT_BYTES=_LARGE_OUTPUT_BYTES, PRINT_LINES=5),
     "a job that takes more memory than was ordered": _out_of_memory_job,
     "the services of a compose file": compose_folder,

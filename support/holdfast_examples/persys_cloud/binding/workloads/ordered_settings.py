@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import shlex
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import Any
@@ -55,7 +56,7 @@ class WorkloadSettings:
             capabilities.append("all")
         comparisons = {
             "image": (config["Image"], ordered["image"]),
-            "command": (config["Cmd"], ordered["command"]),
+            "command": (config["Cmd"], shlex.split(ordered["command"])),
             "ports": (ports, ordered["ports"]),
             "volumes": (mounts, ordered["volumes"]),
             "limits": ({"cpu_usage": cores, "memory_usage": host["Memory"] / _MEGABYTE}, ordered["resources"]),

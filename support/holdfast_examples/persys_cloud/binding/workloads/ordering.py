@@ -9,7 +9,6 @@ from typing import ClassVar
 
 from holdfast import HttpResponse, Unknown, World, expect, format_value
 from holdfast.plugin.checks import HttpResponses
-from holdfast_examples.common.binding.capabilities import require_capabilities
 from holdfast_examples.common.binding.rejections import InvalidRequests
 from holdfast_examples.common.binding.responses import has_http_status
 from holdfast_examples.persys_cloud.binding.access.rejected_requests import send_invalid_requests
@@ -57,13 +56,13 @@ def send_orders(
     cloud: Cloud, orders: Sequence[Order], requests: Sequence[EndpointRequest] = (), concurrency: int = 0
 ) -> list[Order]:
     """Send orders through the gateway, or with the given `requests`, and return those that were accepted."""
-    require_capabilities(cloud.profile, "answer_fields")
     requests = requests or [cloud.gateway.build_request("POST", ORDER_PATH, order.body) for order in orders]
     for order, response in zip(orders, cloud.send_all(requests, concurrency), strict=True):
         order.responses.append(response)
+        order.first_server = order.first_server or cloud.server_name(response.json_field("node_id") or "")
     accepted = {}
     for order in orders:
-        if any(response.json_field("workloadId") == order.id for response in order.responses):
+        if any(response.status == 200 for response in order.responses):
             accepted[order.id] = order
     known_ids = {order.id for order in cloud.orders}
     cloud.orders += [order for order in accepted.values() if order.id not in known_ids]
@@ -94,6 +93,19 @@ def place_orders(world: World, orders: Sequence[Order], concurrency: int = 0, *,
     CloudCheck("every order accepted", "A valid order was not accepted").assert_now(problems)
     if meant:
         cloud.current_orders = orders
+
+
+def assert_id_returned(world: World) -> None:
+    """Raise Broken unless the response to the current order contains the workload's id, under any name."""
+    workload_id, response = read_order_response(world)
+    problems = [] if workload_id in response.text else [f"the response is {response.text.strip()}"]
+    CloudCheck("the workload's id in the response", "A customer is not told the id of a workload").assert_now(problems)
+
+
+def read_order_response(world: World) -> tuple[str, HttpResponse]:
+    """Return the current workload's id, and the first response to its order."""
+    order = cloud_of(world).current_order
+    return order.id, order.responses[0]
 
 
 def order_several(world: World, count: int, workload_kinds: Sequence[OrderFactory], concurrency: int) -> None:
@@ -142,6 +154,7 @@ def order_again(world: World) -> None:
                 body=cloud.current_order.body | {"id": cloud.new_id()},
                 expected_status=RUNNING,
                 responses=[],
+                first_server="",
                 last_known_revision=0,
             )
         ],
@@ -178,11 +191,11 @@ class RepeatedOrder:
 
     def complaints(self) -> Iterator[str]:
         """Yield problems unless the platform treated the duplicate requests as a single order."""
-        accepted_as_new = sum(response.json_field("repeated") is False for response in self.responses)
-        if accepted_as_new != 1:
-            yield f"the same order was accepted as new {accepted_as_new} times"
+        flags = [response.json_field("repeated") for response in self.responses]  # the published product has none
+        if any(flag is not None for flag in flags) and flags.count(False) != 1:
+            yield f"the same order was accepted as new {flags.count(False)} times"
         distinct = {
-            (response.status, response.json_field("workloadId"), response.json_field("nodeId"))
+            (response.status, response.json_field("workloadId"), response.json_field("node_id"))
             for response in self.responses
         }
         if len(distinct) != 1:

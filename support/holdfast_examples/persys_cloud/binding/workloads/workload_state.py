@@ -5,7 +5,7 @@ they agree.
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from holdfast import Unknown, World, format_value
 from holdfast_examples.persys_cloud.binding.checks import CloudCheck
@@ -20,7 +20,7 @@ from holdfast_examples.persys_cloud.binding.cloud import (
     cloud_of,
 )
 from holdfast_examples.persys_cloud.binding.engines import Container
-from holdfast_examples.persys_cloud.binding.records import WORKLOADS, Record
+from holdfast_examples.persys_cloud.binding.records import Record
 from holdfast_examples.persys_cloud.binding.settings import AGENT
 from holdfast_examples.persys_cloud.binding.tls_requests import TlsEndpoint
 
@@ -46,6 +46,7 @@ class WorkloadState:
     containers: Sequence[Container]
     page_errors: Sequence[str] = ()
     fetched: bool = True
+    status_lags: bool = False  # the published product updates it once a minute, so only steps about it check it
 
     @property
     def running_count(self) -> int:
@@ -55,8 +56,8 @@ class WorkloadState:
 
 def read_states(cloud: Cloud, orders: Sequence[Order]) -> list[WorkloadState]:
     """Return the current state of these workloads. Raise Unknown if the API, the database or an engine fails."""
-    api_statuses = {workload["id"]: workload["status"] for workload in cloud.get_json_field("/workloads", "workloads")}
-    records, containers = cloud.records.read(WORKLOADS + cloud.prefix), cloud.engines.containers(cloud.prefix)
+    api_statuses = {name: workload["status"] for name, workload in cloud.list_workloads().items()}
+    records, containers = cloud.read_workloads(cloud.prefix), cloud.engines.containers(cloud.prefix)
     for order in orders:
         order.first_server = order.first_server or records.get(order.id, {}).get("nodeId", "")
     running_ids = {container.workload for container in containers if container.running}
@@ -71,6 +72,7 @@ def read_states(cloud: Cloud, orders: Sequence[Order]) -> list[WorkloadState]:
             [container for container in containers if container.workload == order.id],
             page_errors.get(order.id, ()),
             order.clone_marker in calls,
+            status_lags=not cloud.own.answer_fields,
         )
         for order in orders
     ]
@@ -119,8 +121,9 @@ def _running_problems(state: WorkloadState, record: Record) -> Iterator[str]:
     elif len(state.containers) > state.order.service_count:
         yield f"the workload has {len(state.containers)} containers instead of {state.order.service_count}"
     elif state.running_count < state.order.service_count:
-        yield f"{_explain_missing_containers(state, status)}: the status is {status}, {record.get('statusReason')}"
-    elif status != RUNNING:
+        reason = record.get("statusReason", "without a reason")
+        yield f"{_explain_missing_containers(state, status)}: the status is {status}, {reason}"
+    elif status != RUNNING and not state.status_lags:
         yield f"a healthy container is reported as {status}"
     elif not state.fetched:
         yield "the repository was never fetched"
@@ -204,7 +207,12 @@ def assert_all_running(world: World, limit: float) -> None:
 def assert_status(world: World, goal: str, limit: float) -> None:
     """Raise Broken unless the API, the database and the engines all show the status `goal` within `limit` seconds."""
     check = CloudCheck(f"{goal} in the API, in the database and on the server", f"A workload is not shown as {goal}")
-    check.assert_within(world, limit, lambda: _all_status_problems(read_current_workloads(world), goal))
+
+    def complaints() -> Iterator[str]:
+        states = [replace(state, status_lags=False) for state in read_current_workloads(world)]
+        return _all_status_problems(states, goal)
+
+    check.assert_within(world, limit, complaints)
 
 
 def wait_for_expected_status(world: World, orders: Sequence[Order]) -> None:

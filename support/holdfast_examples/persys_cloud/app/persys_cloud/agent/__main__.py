@@ -14,6 +14,7 @@ from ref_common.web import Service
 from persys_cloud.agent.api import AgentApi
 from persys_cloud.agent.engine import Engine
 from persys_cloud.client import Client
+from persys_cloud.documented import as_documented
 from persys_cloud.settings import Agent
 from persys_cloud.signatures import SCHEDULERS, MessageSigner
 
@@ -71,7 +72,7 @@ class Membership:
             "hostname": name,
             "totalCpu": settings.node_cpu,
             "totalMemory": settings.node_memory_mb,
-            "labels": {**labels, "node": name},
+            "labels": labels if settings.documented_only else {**labels, "node": name},
         }
 
 
@@ -82,7 +83,7 @@ def main() -> None:
     membership = Membership(settings, engine, signer)
     service = Service(settings, membership.ready)
     app = application(AgentApi(settings, engine, signer).routes(), run_periodically(membership.report, _POLL_S))
-    service.run((service.wrap(app), settings.port), host=settings.listen_address)
+    service.run((as_documented(service.wrap(app), settings), settings.port), host=settings.listen_address)
 
 
 if __name__ == "__main__":

@@ -16,7 +16,7 @@ from persys_cloud.agent.tasks import Task, TaskFailed
 from persys_cloud.orders import Command, Program, Resources, parse_compose_services
 from persys_cloud.settings import Agent
 
-_COMPOSE_FILE = "compose.yaml"
+_COMPOSE_FILE = "docker-compose.yml"
 _GIT_TIMEOUT_S = 60.0
 _MAX_PARALLEL_CLONES = 16  # clones mostly wait for the network, and each needs a few megabytes
 _GIT_ENVIRONMENT = {"PATH": "/usr/bin:/bin", "GIT_ALLOW_PROTOCOL": "http:https", "GIT_TERMINAL_PROMPT": "0"}

@@ -1,4 +1,4 @@
-"""Starts the gateway. It serves the workload API with mutual TLS, and the sign-in on a plain port for browsers."""
+"""Starts the gateway. It serves the workload API with mutual TLS, and the sign-in on a plain port too, for browsers."""
 
 import asyncio
 import contextlib
@@ -16,6 +16,7 @@ from starlette.responses import JSONResponse, Response
 from starlette.routing import Route
 
 from persys_cloud import tls
+from persys_cloud.documented import as_documented
 from persys_cloud.gateway.schedulers import SchedulerPool
 from persys_cloud.gateway.sign_in import SignIn
 from persys_cloud.settings import Gateway
@@ -94,7 +95,7 @@ def main() -> None:
     discovery = run_periodically(schedulers.discover, settings.discovery_interval_s)
     tls_options = tls.server_options(settings.certificates, settings.gateway_client_cert)
     service.run(
-        (service.wrap(application(secure)), settings.secure_port, tls_options),
+        (as_documented(service.wrap(application([*secure, *plain])), settings), settings.secure_port, tls_options),
         (service.wrap(application(plain, discovery)), settings.port),
         host=settings.listen_address,
     )

@@ -11,6 +11,7 @@ from starlette.responses import JSONResponse, Response
 from starlette.routing import Route
 
 from persys_cloud import tls
+from persys_cloud.documented import as_documented
 from persys_cloud.scheduler import metrics
 from persys_cloud.scheduler.agents import AgentClient
 from persys_cloud.scheduler.api import SchedulerApi
@@ -79,11 +80,11 @@ def main() -> None:
     secure = application(SchedulerApi(settings, records, agents).routes())
     service.run(
         (
-            service.wrap(secure),
+            as_documented(service.wrap(secure), settings),
             settings.secure_port,
             tls.server_options(settings.certificates, settings.prow_client_cert),
         ),
-        (service.wrap(plain), settings.port),
+        (as_documented(service.wrap(plain), settings), settings.port),
         host=settings.listen_address,
     )
 

@@ -43,7 +43,7 @@ class OrderIntake:
             order = await self._validate(body)
             if sabotaged("ack-before-store"):
                 run_later(partial(self._accept_quietly, order, client), 0)
-                return {"workloadId": order.id, "nodeId": "", "status": "Scheduled", "repeated": False}
+                return {"workloadId": order.id, "node_id": "", "status": "Scheduled", "repeated": False}
             return await self._accept(order, client)
         except ServiceError as refusal:
             metrics.ORDERS.labels("refused").inc()
@@ -85,7 +85,7 @@ class OrderIntake:
             await self._dispatch_and_wait(node, workload)
         elif node and workload.last_action != DROPPED:
             run_later(partial(self._agents.send_desired_state, node, workload), 0)
-        return {"workloadId": order.id, "nodeId": workload.node_id, "status": workload.status, "repeated": not node}
+        return {"workloadId": order.id, "node_id": workload.node_id, "status": workload.status, "repeated": not node}
 
     async def _place(self, order: Order, client: str) -> tuple[Workload, Node | None]:
         """Choose a server, store the workload, and return both. The server is None if the id was stored meanwhile.

@@ -1,6 +1,7 @@
 """The scheduler's client for the agents."""
 
 import logging
+import shlex
 from collections import defaultdict
 from dataclasses import dataclass, field
 from typing import Any
@@ -17,13 +18,10 @@ _RUN_PATHS = {CONTAINER: "/docker/run", COMPOSE: "/compose/run", REPOSITORY: "/c
 _FORWARDED_FIELDS = {
     "spec_hash",
     "image",
-    "command",
     "ports",
     "volumes",
     "resources",
     "compose",
-    "compose_dir",
-    "branch",
 }
 
 
@@ -88,7 +86,15 @@ class AgentClient:
                 node, workload.id, "stop" if workload.desired_state == "Stopped" else "remove"
             )
         details = workload.model_dump(include=_FORWARDED_FIELDS)
-        command = Command(workload_id=workload.id, env=workload.env_vars, repo_url=workload.git_repo, **details)
+        command = Command(
+            workload_id=workload.id,
+            env=workload.env_vars,
+            command=shlex.split(workload.command),
+            compose_dir=workload.local_path,
+            repo_url=workload.git_repo,
+            branch=workload.git_branch,
+            **details,
+        )
         return await self._send_command(
             node, workload.id, _RUN_PATHS[workload.type], command.model_dump(exclude_none=True)
         )

@@ -64,6 +64,15 @@ def _with_desired_state(workload: Workload, desired_state: str) -> Workload:
     return updated.with_status("Scheduled", "the customer has started it", **reset)
 
 
+def _list_entry(workload: Workload) -> dict[str, Any]:
+    """Return a workload's record, with its last repair under the names that the published product uses."""
+    metadata = {
+        "lastReconciliationAction": workload.last_action,
+        "lastReconciliationSuccess": workload.last_action_success,
+    }
+    return workload.model_dump(mode="json") | {"metadata": metadata}
+
+
 class SchedulerApi:
     """The scheduler's request handlers. Each response is JSON, and names this pod in the header x-instance."""
 
@@ -110,7 +119,7 @@ class SchedulerApi:
         status = request.query_params.get("status")
         snapshot = await self._records.read_snapshot()
         matching = [workload for workload in snapshot.workloads.values() if status in (None, workload.status)]
-        return {"workloads": [workload.model_dump(mode="json") for workload in matching]}
+        return [_list_entry(workload) for workload in matching]
 
     async def workload(self, request: Request) -> Any:
         """Return the record of one workload."""
