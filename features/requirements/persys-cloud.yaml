@@ -705,8 +705,7 @@ document:
   approaches:
     docker-compose.test.yml with its services:
       ids: [PC-101]
-      how: "the same services are deployed to Kubernetes"
-      untested: "Docker Compose is not supported"
+      how: "the same services run on Kubernetes or on Docker Compose"
     test runner as a Deployment with API_GATEWAY_URL and PROW_SCHEDULER_URL:
       ids: [HF-12]
       how: holdfast runs as a Job in the cluster, and takes both addresses from the profile; outside the cluster these variables override it

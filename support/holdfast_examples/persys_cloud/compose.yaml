@@ -100,5 +100,8 @@ volumes:
 
 # Where the profile differs from profile.yaml.
 x-profile:
-  workloads: {agent: {service: [persys-agent-0, persys-agent-1]}}
+  workloads:
+    agent:
+      service: [persys-agent-0, persys-agent-1]
+      stateless: "/run holds only the engine's sockets and locks, and the schedulers fill an empty server again"
   own: {agent_secret: prow-scheduler/AGENT_SECRET, token_key: api-gateway/JWT_KEY, dns_port: 1053}

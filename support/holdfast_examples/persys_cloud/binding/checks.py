@@ -54,7 +54,7 @@ class CloudCheck:
         )
 
     def assert_eventually(
-        self, world: World, find_problems: Callable[[], Iterable[Complaint]], extra_s: float = 0.0, lasting: float = 0.0
+        self, world: World, find_problems: Callable[[], Iterable[Complaint]], extra_s: float = 0.0
     ) -> None:
         """Poll until there are no problems, or raise Broken after the default timeout plus `extra_s` seconds.
 
@@ -66,7 +66,6 @@ class CloudCheck:
             matcher,
             timeout_s,
             self.headline,
-            lasting=lasting,
             pause=_POLL_PAUSE,
         )
 

@@ -19,6 +19,7 @@ from holdfast.plugin.checks import RejectionReason
 from holdfast.plugin.traffic import Leftover
 from holdfast_examples.common.binding import telemetry
 from holdfast_examples.common.binding.capabilities import require_capabilities
+from holdfast_examples.common.binding.waiting import wait_until
 from holdfast_examples.persys_cloud.binding import tls_requests
 from holdfast_examples.persys_cloud.binding.checks import CloudCheck, parse_timestamp
 from holdfast_examples.persys_cloud.binding.engines import Engines
@@ -36,7 +37,7 @@ _TEST_WORKLOAD_ID = re.compile(TEST_WORKLOAD_PREFIX + r"[0-9a-f]{8}-\d{4}")
 _ABANDONED_AFTER_S = 3600.0  # an older test workload must belong to a run that was killed
 _CLEAN_UP_CONCURRENCY = 8
 _REMOVAL_S = 120.0  # enough for the largest scenario on a busy node
-_STAYS_REMOVED_S = 2.0  # an agent may still be creating the container of a record that was deleted directly
+_LATE_CONTAINER_S = 2.0  # an agent may still be creating the container of a record that was deleted directly
 _REMOVED = CloudCheck("all of the scenario's workloads removed", "The test workloads could not be removed")
 # Route that only the example has -> the key in the profile's `own` that enables it.
 _OPTIONAL_ROUTES = {
@@ -343,6 +344,8 @@ class Cloud(Installation):
             problems = list(self.discovery_problems())
             if self.own.example_servers:
                 problems.extend(self._registration_problems())
+            if not self.own.status_pages:  # then only a request shows whether the gateway reaches a scheduler
+                self.list_workloads()
         except Unknown as unknown:
             return [str(unknown)]
         return problems
@@ -374,8 +377,10 @@ class Cloud(Installation):
 
         This bypasses the gateway, which may be broken.
         """
-        lasting = 0.0 if self.own.workload_routes else _STAYS_REMOVED_S
-        _REMOVED.assert_eventually(self._world, lambda: self.remove_once(prefix), _REMOVAL_S, lasting)
+        _REMOVED.assert_eventually(self._world, lambda: self.remove_once(prefix), _REMOVAL_S)
+        if not self.own.workload_routes:
+            wait_until(self._world, time.monotonic() + _LATE_CONTAINER_S, "An agent may still create a container")
+            _REMOVED.assert_eventually(self._world, lambda: self.remove_once(prefix), _REMOVAL_S)
 
     def remove_once(self, prefix: str) -> list[str]:
         """Make one attempt to remove everything with this id prefix, and return a problem if anything was there."""

@@ -6,6 +6,7 @@ import json
 import re
 from collections.abc import Sequence
 from dataclasses import dataclass
+from itertools import product
 from typing import Any, Protocol
 from urllib.parse import urlencode
 
@@ -29,6 +30,7 @@ _READER_SCRIPT = r"""while read -r url; do curl -s --unix-socket "$1" -w ' %{htt
 _READER_LIFETIME_S = "300"  # so that the loop ends even if holdfast is killed
 _READ_TIMEOUT_S = 5.0
 _READERS: dict[str, _Reader] = {}  # by pod UID
+_IMAGES_FOUND: set[tuple[str, str]] = set()  # (pod UID, image), so that only a run's first scenario asks
 
 
 class _Reader(Protocol):
@@ -72,8 +74,10 @@ class Engines:
 
     def require_images(self, *images: str) -> None:
         """Raise Unknown unless every server's engine responds and has these images."""
-        for image in images:
-            self._get_from_all(f"/images/{image}/json")
+        for pod, image in product(self._agent_pods(), images):
+            if (pod.uid, image) not in _IMAGES_FOUND:
+                self._get(pod, f"/images/{image}/json")
+                _IMAGES_FOUND.add((pod.uid, image))
 
     def servers(self) -> list[str]:
         """Return the names of the servers, which are those of the agent pods that are not terminating."""

@@ -22,6 +22,7 @@ from holdfast.faults.processes import ContainerRef, ProcessesFrozen
 from holdfast.faults.proof import wait_for_evidence
 from holdfast.faults.releases import RolloutFault
 from holdfast.faults.scripts import Processes
+from holdfast.platforms.compose.faults.lifecycle import ContainersCrashed
 from holdfast.plugin.faults import Fault, Hit, Means, PodLoss, Victim, Whom, means, run
 from holdfast.plugin.traffic import Incident
 from holdfast.scenario.injection.disturbances import job_settings
@@ -126,7 +127,7 @@ def _replace_in_turn(world: World, part: str) -> None:
 
 
 def _replace_schedulers_at_once(world: World) -> None:
-    """Force-delete all scheduler pods, and wait for their replacements."""
+    """Force-delete all scheduler pods, or on Compose kill their containers, and wait for their replacements."""
     schedulers = world.the(Workload, SCHEDULER)
     for pod in schedulers.ready_pods():
         deletion = PodDeleted(world.installation.namespace, pod.name, by_force=True)
@@ -263,6 +264,7 @@ def _forced_deletion_fault(cloud: Cloud, pod: Pod) -> Fault:
 
 
 _FORCED_DELETE = Means.of(PodDeleted.spec, mechanism="API (forced delete)")
+_FORCED_REPLACEMENT = Means.of(PodDeleted.spec, ContainersCrashed.spec, mechanism="API (forced delete)")
 _PACKET_DROP = Means.of(PodsCutOff.spec, PacketsDropped.spec)
 _DNS_ENTRY_HIT = Hit(Means("store command (delete)"), Whom.OTHER, target="the entry of the leading scheduler")
 _SCALE_UP_HIT = Hit(Means.of(ScaledUp.spec), Whom.WORKLOAD, AGENT, _MAX_FAULT_S)
@@ -295,7 +297,7 @@ OWN = [
             f"{_REPLACED}, one after the other": _scheduler_action(
                 partial(_replace_in_turn, part=SCHEDULER), means.DELETE, Whom.IN_TURN
             ),
-            f"{_REPLACED} at once": _scheduler_action(_replace_schedulers_at_once, _FORCED_DELETE, Whom.ALL),
+            f"{_REPLACED} at once": _scheduler_action(_replace_schedulers_at_once, _FORCED_REPLACEMENT, Whom.ALL),
         },
     ),
     Victim(

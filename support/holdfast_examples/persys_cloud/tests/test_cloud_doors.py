@@ -27,7 +27,7 @@ from support.tests.marks import marks_tests
 HOME = Path(__file__).parents[1]
 EXAMPLE, PUBLISHED = load_profile("persys-cloud"), published("persys-cloud")
 # These need the DNS server, the pods' metrics or their exec, which local processes lack. PC-H-05 runs them.
-NEEDS_CONTAINERS = {"PC-101", "PC-801", "id.304"}
+NEEDS_CONTAINERS = {"PC-101", "PC-801", "id.304", "id.330"}
 HARMLESS = [
     pytest.param(scenario, tags, id=scenario.name)
     for scenario, tags in scenarios("persys-cloud")
@@ -79,6 +79,12 @@ def test_no_scenario_orders_from_servers_that_lack_the_test_images(
 
 def test_the_health_check_after_each_scenario_uses_no_disabled_feature(near: LocalSystem) -> None:
     assert near.begin(PUBLISHED, as_published).installation.client_errors() == []
+
+
+def test_the_health_check_notices_a_gateway_that_reaches_no_scheduler(near: LocalSystem) -> None:
+    world = near.begin(PUBLISHED, lambda _, response: response | {"status": 500, "text": '{"error": "no scheduler"}'})
+    (error,) = world.installation.client_errors()
+    assert "no list of workloads" in error
 
 
 @pytest.mark.parametrize(

@@ -19,7 +19,7 @@ from holdfast_examples.persys_cloud.binding.operating.service_discovery import G
 from holdfast_examples.persys_cloud.binding.reasons import REASONS, without_error_codes
 from holdfast_examples.persys_cloud.binding.workloads import invalid_orders
 from holdfast_examples.persys_cloud.binding.workloads.command_injection import InjectionTraces
-from holdfast_examples.persys_cloud.binding.workloads.workload_state import status_problems
+from holdfast_examples.persys_cloud.binding.workloads.workload_state import WorkloadState, status_problems
 from holdfast_examples.persys_cloud.tests import sample_states as states
 from holdfast_examples.persys_cloud.tests.sample_states import (
     END,
@@ -55,6 +55,10 @@ PROBLEMS_BY_PHRASE: dict[str, Iterable[str]] = {
     "the workload is on a, but is assigned to b": status_problems(states.MOVED, RUNNING),
     "the workload has 2 containers": status_problems(replace(RUNNING_STATE, containers=[ON_A, ON_A]), RUNNING),
     "never carried out": status_problems(replace(RUNNING_STATE, containers=[]), RUNNING),
+    "did not notice": status_problems(
+        WorkloadState(replace(ORDER, disrupted=True), RECORD | {"status": "Scheduled"}, "", [], status_lags=True),
+        RUNNING,
+    ),
     "did not repair it": status_problems(
         replace(RUNNING_STATE, record=RECORD | {"status": "Exited"}, containers=[EXITED]), RUNNING
     ),

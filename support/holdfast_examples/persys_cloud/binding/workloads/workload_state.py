@@ -145,7 +145,7 @@ def _explain_missing_containers(state: WorkloadState, status: str) -> str:
         return "the repository was never fetched"
     if status in ("Exited", "Missing"):
         return "the platform noticed that the container is down, but did not repair it"
-    if status == RUNNING and state.order.disrupted:
+    if state.order.disrupted and (status == RUNNING or state.status_lags):
         return "the platform did not notice that the container is down"
     if status in ("Scheduled", RUNNING) and not state.containers:
         return "an accepted order was never carried out"
