@@ -58,10 +58,11 @@ services:
 
   api-gateway:
     <<: *program
-    command: [persys_cloud.gateway]
+    # No Service maps the port 53 to CoreDNS's own. `environment` would hide a sabotage of this setting.
+    entrypoint: [/usr/bin/tini, --, bash, -c]
+    command: ["COREDNS_ADDR=$${COREDNS_ADDR/%:53/:1053} exec service-start persys_cloud.gateway"]
     deploy: {replicas: 2}
     env_file: [persys-cloud-settings.env, gateway-jwt.env, github-oauth.env]
-    environment: {COREDNS_ADDR: "coredns:1053"}
     volumes:
       - ./persys-ca/ca.crt:/etc/persys/ca.crt:ro
       - ./api-gateway-tls/tls.crt:/etc/persys/tls.crt:ro
