@@ -2936,3 +2936,171 @@
       name: No page lacks its price when the connection breaks during one call
       when:
       - each pod of the gateway has one call to the price service cut off
+
+- feature: Monitoring and logs of the cloud
+  rule: Orders leave a trace in metrics and logs of any format
+  scenarios:
+    id.520:
+      name: Every part has metrics, and orders are counted
+      when:
+      - customers order 3 web servers one after the other
+    id.521:
+      name: Every part logs an order that it handles
+      when:
+      - a customer orders a web server
+
+- feature: Finding the schedulers
+  rule: Without service discovery the gateway uses the configured address
+  scenarios:
+    id.522:
+      name: A gateway that starts while the DNS server is down uses the configured address
+      when:
+      - the DNS server is stopped
+      - every gateway is replaced, one after the other
+
+- feature: Trusted connections
+  rule: Strangers are refused, and the log shows it
+  scenarios:
+    id.523/1.1:
+      name: The gateway refuses and logs an order with no certificate
+      row:
+        credentials: no certificate
+      when:
+      - a stranger orders at the gateway with no certificate
+    id.523/1.2:
+      name: The gateway refuses and logs an order with a certificate of another authority
+      row:
+        credentials: a certificate of another authority
+      when:
+      - a stranger orders at the gateway with a certificate of another authority
+    id.523/1.3:
+      name: The gateway refuses and logs an order with an expired certificate
+      row:
+        credentials: an expired certificate
+      when:
+      - a stranger orders at the gateway with an expired certificate
+    id.524:
+      name: A scheduler refuses and logs an order without a certificate
+      when:
+      - a stranger orders directly at a scheduler with no certificate
+    id.525:
+      name: An agent refuses and logs commands that no scheduler has signed
+      when:
+      - a caller sends an agent one unsigned command, and one with a stranger's key
+
+- feature: Room on the servers
+  rule: Every server gets its share of the workloads
+  scenarios:
+    id.526:
+      name: Ten equal workloads are spread over all servers
+      when:
+      - customers order 10 web servers one after the other
+
+- feature: Room on the servers
+  rule: An order that fits no server changes nothing
+  scenarios:
+    id.527:
+      name: An order for a label that no server has is refused
+      when:
+      - a customer orders a workload that needs a label that no server has
+    id.528:
+      name: An order for more memory than any server has is refused
+      when:
+      - a customer orders a workload that needs more memory than any server has
+
+- feature: Signing in with GitHub
+  rule: Forged, expired and reused sign-ins are refused
+  scenarios:
+    id.529:
+      name: A customer who has not signed in sees no repositories
+      when:
+      - a customer asks for the repositories without a token, and with a self-made one
+
+- feature: Ordering workloads
+  rule: Customers can order every kind of workload, and learn its id
+  scenarios:
+    id.530:
+      name: The answer to an order names the workload
+      when:
+      - a customer orders a web server
+    id.531/1.1:
+      name: An order for the services of a compose file is carried out
+      row:
+        an application: the services of a compose file
+      when:
+      - a customer orders the services of a compose file
+    id.531/1.2:
+      name: An order for the main branch of a repository is carried out
+      row:
+        an application: the main branch of a repository
+      when:
+      - a customer orders the main branch of a repository
+
+- feature: Refused orders
+  rule: The simplest mistakes are named
+  scenarios:
+    id.532/1.1:
+      name: An order with no name is refused, and leaves nothing behind
+      row:
+        mistake: no name
+      when:
+      - 'a customer sends one order for each of these mistakes:'
+    id.532/1.2:
+      name: An order with no image is refused, and leaves nothing behind
+      row:
+        mistake: no image
+      when:
+      - 'a customer sends one order for each of these mistakes:'
+    id.532/1.3:
+      name: An order with an unknown kind is refused, and leaves nothing behind
+      row:
+        mistake: an unknown kind
+      when:
+      - 'a customer sends one order for each of these mistakes:'
+
+- feature: Status and output of workloads
+  rule: A platform that looks at its servers once a minute shows the truth after that minute
+  scenarios:
+    id.533:
+      name: A running web server is shown as running
+    id.534:
+      name: A long job is accepted at once, and its end and output are shown
+      when:
+      - a customer orders a job that runs for 20 seconds
+
+- feature: Outages and updates of the cloud
+  rule: No order is lost while one part cannot reach the next
+  scenarios:
+    id.535:
+      name: No order is lost or duplicated while an agent hangs
+      when:
+      - the agent of this server hangs for 10 seconds
+    id.536:
+      name: Customers have an answer in time while the gateway cannot reach the schedulers
+      when:
+      - every pod of the gateway is cut off from the scheduler for 10 seconds
+
+- feature: Self-healing workloads
+  rule: The platform gives up on a workload that cannot run, and says why
+  scenarios:
+    id.537:
+      name: A missing image is shown, and holds up no other workload
+      when:
+      - a customer orders an image that does not exist
+      - another customer orders a web server
+
+- feature: Self-healing workloads
+  rule: A platform that repairs every two minutes brings a lost workload back after that time
+  scenarios:
+    id.538/1.1:
+      name: A workload that was stopped is repaired in the next cycle, and no other
+      row:
+        stopped or deleted: stopped
+      when:
+      - the web server is stopped on its server
+    id.538/1.2:
+      name: A workload that was deleted is repaired in the next cycle, and no other
+      row:
+        stopped or deleted: deleted
+      when:
+      - the web server is deleted on its server

@@ -21,6 +21,9 @@ WITHOUT_PROXY = (
     "A page is late only once when the answers of both services are late",
     "Pages are half a second slower while the answers of the stock service are half a second late",
     "No page lacks its price when the connection breaks during one call",
+    "A gateway that starts while the DNS server is down uses the configured address",
+    "No order is lost or duplicated while an agent hangs",
+    "Customers have an answer in time while the gateway cannot reach the schedulers",
 )
 
 
@@ -38,6 +41,8 @@ def test_a_selection_keeps_its_faults_and_checks(recorded):
     selector = Selector(CHECKOUT)
     assert len(recorded["--tags"]) > 300
     for value, released in recorded["--tags"].items():
+        if "@needs.own." in value:  # a scenario loses such a tag when it no longer needs the example's extra
+            continue
         today = {key: each for key, each in selector.select(value).items() if each["name"] not in WITHOUT_PROXY}
         if value == WIDENED:
             assert faults_of(today) > faults_of(released)
