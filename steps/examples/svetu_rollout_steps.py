@@ -50,11 +50,7 @@ def monolith_serves_everybody(context: Context) -> None:
 @then("the log of the monolith names each mistyped percentage")
 def log_names_mistaken_shares(context: Context) -> None:
     """The monolith has logged each invalid rollout percentage, so that the operator can correct it."""
-    expect(
-        context.world.things.get(rollout.RolloutResults),
-        rollout.log_invalid_percentages(),
-        "An invalid rollout percentage was not logged",
-    )
+    rollout.assert_invalid_percentages_logged(context.world)
 
 
 @then("the listings service serves the chosen percentage of customers each time")

@@ -13,6 +13,7 @@ from holdfast_examples.svetu.binding import (
     customers,
     readiness,
     routing_logs,
+    search_index,
     searches,
     visits,
 )
@@ -85,8 +86,14 @@ def no_row_is_orphaned(context: Context) -> None:
 
 @then("the search index has answered")
 def index_has_answered(context: Context) -> None:
-    """The listings service reports that it used the search index. A full scan would be too slow at scale."""
+    """OpenSearch finds the listing too. With the example's table, the service reports that it used that index."""
     visits.assert_search_index_used(context.world)
+
+
+@then("the search index holds exactly the listings that are for sale within {limit:Duration}")
+def index_matches_database(context: Context, limit: Duration) -> None:
+    """The index has the title, price and category of each listing that the listings service sells, and no other."""
+    search_index.assert_index_matches(context.world, limit)
 
 
 @then("the listings service has at most {limit:Count} connections to its database")
@@ -132,9 +139,35 @@ def breaker_has_closed(context: Context, trials: int) -> None:
     expect(context.world.things.get(breaker.BreakerTrialCalls), breaker.closed_after_trial_calls(trials), reason)
 
 
+@when("the same person opens the listing until the monolith stops calling the listings service")
+def customer_asks_until_open(context: Context) -> None:
+    """Open the invited customer's new listing again and again, and record which requests reach the failing service."""
+    context.world.things.put(breaker.fail_until_open(context.world))
+
+
+@then("the monolith has stopped calling the listings service after {failures:Count} failed requests")
+def calls_have_stopped(context: Context, failures: int) -> None:
+    """The listings service has counted calls for exactly this many requests, and none for the following ones."""
+    reason = f"The circuit breaker did not open after exactly {failures} failures"
+    expect(context.world.things.get(breaker.BreakerOpening), breaker.opened_after(failures), reason)
+
+
+@when("the failure ends, and an invited customer opens listings until the listings service has served {number:Count}")
+def customer_asks_until_served(context: Context, number: int) -> None:
+    """End the outage, and record when the monolith calls the listings service again."""
+    context.world.things.put(breaker.recover_and_try(context.world, number))
+
+
+@then("the monolith has left the listings service alone for {pause:Duration}")
+def calls_have_paused(context: Context, pause: Duration) -> None:
+    """The first trial call came this long after the last failure, or at most two seconds later."""
+    reason = f"The circuit breaker did not stay open for {pause}"
+    expect(context.world.things.get(breaker.BreakerPause), breaker.paused_for(pause), reason)
+
+
 @then("everybody is served by the {side:Part}")
 def everybody_is_served_by(context: Context, side: str) -> None:
-    """The responses and the log of the listings service both show that this backend served every request."""
+    """The responses, or else the listings service's counter of calls, show that this backend served every request."""
     visits.assert_served_by(context.world, side)
 
 

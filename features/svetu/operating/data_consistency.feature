@@ -31,7 +31,7 @@ Feature: Data consistency
       Then everybody is served by the monolith
       And monolith and listings service hold the same listings within 5 seconds
 
-    @SV-403 @id.251
+    @SV-403 @serial @id.251
     Scenario Outline: The <program> shows the pictures of a listing in the order in which they are stored
       When 15 <people> each open a listing with pictures
       Then everybody gets the right listing

@@ -7,7 +7,7 @@ Feature: Gradual roll-out
 
   Rule: Nobody is moved before the operator wants it
     A roll-out of 0 % moves only invited customers and staff. All other customers are called ordinary.
-    @id.254
+    @serial @id.254
     Scenario Outline: At a roll-out of 0 %, <people> are served by the <program>
       When <number> <people> each publish, open, search for, change and remove a listing
       Then everybody is served by the <program>
@@ -28,7 +28,7 @@ Feature: Gradual roll-out
         | number | people             | program  |
         | 100    | ordinary customers | monolith |
 
-    @journey @SV-301 @critical @id.255
+    @journey @SV-301 @critical @serial @id.255
     Scenario: At a roll-out of 0 %, visitors who are not signed in are served by the monolith
       When 50 visitors each open and search for a listing
       Then everybody is served by the monolith
@@ -84,3 +84,18 @@ Feature: Gradual roll-out
       And customers and staff open listings
       Then the log shows which program answered each request, and why
       And the metrics count every request exactly once
+
+    @SV-309 @serial @id.480
+    Scenario: The metrics count the requests of ordinary customers, invited customers and staff
+      When customers and staff open listings
+      Then the metrics count every request exactly once
+
+  Rule: A mistake in the settings does not stop the marketplace
+
+    @SV-311 @disruptive @id.481
+    Scenario: With an impossible percentage the monolith starts, and serves everybody
+      When 100 ordinary customers use the marketplace after each of these roll-out changes:
+        | feature flag | percentage            |
+        | on           | mistyped as "invalid" |
+        | on           | mistyped as "150"     |
+      Then the monolith serves everybody each time

@@ -8,7 +8,7 @@ Feature: Marketplace readiness
 
   Rule: The operator soon knows whether the marketplace is ready
 
-    @SV-110 @smoke @critical @id.260
+    @SV-110 @smoke @critical @serial @id.260
     Scenario: Nine quick checks take at most ten seconds
       No single check may take more than 3 seconds.
 
@@ -59,7 +59,7 @@ Feature: Marketplace readiness
       And every answer comes within 3 seconds
       And every request is in the log of the listings service
 
-    @SV-106 @id.266
+    @SV-106 @serial @id.266
     Scenario: The monolith passes a customer's request on to the listings service
       When an invited customer opens a listing
       Then everybody is served by the listings service
@@ -71,3 +71,11 @@ Feature: Marketplace readiness
       Then the search index has answered
       And everybody gets the right listing
       And every answer comes within 3 seconds
+
+    @SV-102 @id.482
+    Scenario: The listings service can be called at its internal address
+      When the operator runs these readiness checks:
+        | check                                                       |
+        | the listings service can be reached at its internal address |
+        | the listings service answers a first call                   |
+      Then the listings service passes every check within 3 seconds

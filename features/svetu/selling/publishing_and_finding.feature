@@ -84,3 +84,19 @@ Feature: Publishing and finding listings
         | an unknown category   |
       Then each of these requests is refused because it contains a mistake
       And nothing stored has changed
+
+  Rule: The search index follows the listings database
+
+    @SV-404 @id.483
+    Scenario: The search index gains new listings, and loses removed ones
+      When 3 direct callers each publish a listing
+      Then the search index holds exactly the listings that are for sale within 5 seconds
+      When a direct caller removes a listing
+      Then the search index holds exactly the listings that are for sale within 5 seconds
+
+  Rule: Many readers do not disturb each other
+
+    @SV-206 @id.487
+    Scenario: Fifty simultaneous readers get the right listings, with a connection pool of any size
+      When 50 direct callers open five listings at the same moment
+      Then everybody gets the right listing

@@ -51,3 +51,18 @@ Feature: Circuit breaker for the listings service
       Then the listings service is tried again every 30 seconds until it works
       And no requests fail
       And no pod of the monolith has restarted
+
+    @failover @self-healing @SV-604 @SV-605 @disruptive @needs.destructive @id.484
+    Scenario: Without its database the listings service gets a pause of 30 seconds, which two successes end
+      After the two successes, it takes five failures again. A breaker that was still on trial would open after one.
+
+      Given the circuit breaker of the monolith is set to stay open for 30 seconds
+      When an invited customer publishes a listing
+      And every pod of the listings database is stopped for up to 60 seconds
+      And the same person opens the listing until the monolith stops calling the listings service
+      Then the monolith has stopped calling the listings service after 5 failed requests
+      When the failure ends, and an invited customer opens listings until the listings service has served 2
+      Then the monolith has left the listings service alone for 30 seconds
+      When every pod of the listings database is stopped for up to 60 seconds
+      And the same person opens the listing until the monolith stops calling the listings service
+      Then the monolith has stopped calling the listings service after 5 failed requests

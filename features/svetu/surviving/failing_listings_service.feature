@@ -87,3 +87,23 @@ Feature: Failure of the listings service
       When the same person tries again
       Then everybody gets the right listing
       And monolith and listings service hold the same listings within 5 seconds
+
+  Rule: Customers of the listings service get their listing even if none of its pods answers
+
+    @failover @SV-603 @disruptive @needs.destructive @id.485
+    Scenario: The monolith serves invited customers while the listings service is stopped
+      When an invited customer opens a listing
+      Then everybody is served by the listings service
+      When every pod of the listings service is stopped for up to 60 seconds
+      And meanwhile 5 invited customers each open and search for a listing
+      Then everybody gets the right listing
+      And every answer comes within 750 milliseconds
+
+    @failover @SV-601 @disruptive @needs.destructive @id.486
+    Scenario: The monolith gives up on a frozen listings service after half a second
+      When an invited customer opens a listing
+      Then everybody is served by the listings service
+      When every pod of the listings service hangs for up to 30 seconds
+      And meanwhile 3 invited customers each open a listing
+      Then every answer comes within 750 milliseconds
+      And everybody gets the right listing

@@ -57,6 +57,7 @@ services:
       DATABASE_PASSWORD: ${LISTINGS_POSTGRES_CREDENTIALS_APP_PASSWORD}
       JWT_PUBLIC_KEY: ${SVETU_JWT_PUBLIC_PEM}
     healthcheck: {test: [CMD, service-health, "8086"]}
+    networks: {default: {aliases: [opensearch]}}   # with DOCUMENTED_ONLY, it stands in for OpenSearch
     depends_on: {listings-migration: {condition: service_completed_successfully}}
 
   listings-sync:

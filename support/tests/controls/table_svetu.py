@@ -3,19 +3,22 @@
 from __future__ import annotations
 
 from holdfast.stores.postgres.tables import TableCheck
-from holdfast_examples.svetu.binding.breaker import BreakerTrialCalls
+from holdfast_examples.svetu.binding.breaker import BreakerPause, BreakerTrialCalls
 from holdfast_examples.svetu.binding.market import BREAKER_STATE_METRIC
 from holdfast_examples.svetu.binding.readiness import SmokeCheckResults
 from holdfast_examples.svetu.binding.rollout import RolloutSettings
 from holdfast_examples.svetu.binding.searches import SearchableListings
+from holdfast_examples.svetu.tests.test_market_evidence import opening
 from holdfast_examples.svetu.tests.test_market_promises import (
     APART,
     BACK,
     BY_MONOLITH,
+    EXAMPLE,
     GROWING,
     HELPED,
     NOBODY,
     OTHERS,
+    OWN,
     RIGHT,
     SAME,
     logged,
@@ -27,6 +30,7 @@ from support.tests.controls.control import Control, fake, looked_at, thing
 
 _MARKET = {"consistency.market_of": fake(stored=lambda *_: [], listings_by_id={5: None})}
 _HAS_LEFT = fake(stored=lambda *_: [{"id": 5}], listings_by_id={5: None})
+_EXAMPLE = fake(own=OWN, profile=EXAMPLE)
 _TOKEN = "token"
 # The first digits of the digest of "Bearer token".
 _SEEN = {"request_id": "r1", "token": "b22ac30e61f624d5"}
@@ -43,7 +47,9 @@ def _settings_in_use(percentage: int) -> RolloutSettings:
 
 
 CONTROLS: dict[str, Control] = {
-    "side that serves": thing(RIGHT, BY_MONOLITH, **{"request_ids.assert_ids_logged": None}),
+    "side that serves": thing(
+        RIGHT, BY_MONOLITH, **{"request_ids.assert_ids_logged": None, "visits.market_of": _EXAMPLE}
+    ),
     "listing that was meant": thing(RIGHT, OTHERS),
     "log of each request": looked_at("routing_logs.read_routing_logs", logged(), logged(reason="rollout_percent")),
     "sign-in on its way": looked_at(
@@ -76,7 +82,15 @@ CONTROLS: dict[str, Control] = {
     "pictures without a listing": looked_at(
         "tables.check_required_tables", TableCheck([], 0.1), TableCheck(["2 rows have no parent row"], 0.1)
     ),
-    "source of a search": thing(searched("index"), searched("table")),
+    "source of a search": thing(searched("index"), searched("table"), **{"visits.market_of": _EXAMPLE}),
+    "content of the search index": looked_at(
+        "search_index.find_mismatches",
+        [],
+        [{"id": 5, "found": True, "for_sale": False}],
+        **{"search_index.market_of": _EXAMPLE},
+    ),
+    "calls to a failing service": thing(opening(5), opening(6)),
+    "pause of the circuit breaker": thing(BreakerPause(29.5, 31), BreakerPause(4, 6)),
     "connections of the listings service": looked_at("readiness.count_database_connections", {"a": 10}, {"a": 11}),
     "refusals of the listings service": thing(RIGHT, HELPED, **{"visits.market_of": _logged(1)}),
     "calls for a refusal": looked_at("visits.market_of", _logged(1), _logged(3), RIGHT),

@@ -9,13 +9,13 @@ from typing import Any
 
 from holdfast import ComplaintMatcher, Deadline, Unknown, World, without_complaints
 from holdfast_examples.common.binding import jwt
-from holdfast_examples.common.binding.capabilities import require_capabilities
 from holdfast_examples.common.binding.mistake_tables import read_mistakes
 from holdfast_examples.common.binding.rejections import InvalidRequest, InvalidRequests
 from holdfast_examples.common.binding.rows import differences
 from holdfast_examples.common.binding.shared_faults import ProxiedCalls
+from holdfast_examples.svetu.binding import api
 from holdfast_examples.svetu.binding.api import CHANGE, LISTINGS, OPEN, PRICE, PUBLISH, REMOVE, TITLE, Listing
-from holdfast_examples.svetu.binding.market import DIRECT, INVITED, ORDINARY, TABLES, Marketplace, Person, market_of
+from holdfast_examples.svetu.binding.market import DATABASES, DIRECT, INVITED, ORDINARY, Marketplace, Person, market_of
 from holdfast_examples.svetu.binding.visits import Visits
 
 _OTHER_CUSTOMER = "the sign-in of another customer"
@@ -83,10 +83,9 @@ def _build_change_detector(system: Marketplace, listing: Listing) -> Callable[[]
 
     def find_changes() -> Sequence[str]:
         changes: list[str] = []
-        sides = list(TABLES) if system.own.copier else [LISTINGS]
+        sides = list(DATABASES) if system.own.copier else [LISTINGS]
         for side in sides:
-            query = f"SELECT * FROM {TABLES[side]} WHERE id = %s AND NOT is_deleted"  # noqa: S608
-            rows = system.stored(side, query, listing.id)
+            rows = system.stored(side, "SELECT * FROM {listings} l WHERE id = %s AND NOT is_deleted", listing.id)
             for row in rows:
                 changes.extend(
                     f"{side}: {change}"
@@ -105,7 +104,7 @@ _MISTAKES: Mapping[str, Mapping[str, Any]] = {
     "a title of one letter": {"title": "L"},
     "a price of zero": {"price": 0},
     "a price below zero": {"price": -1},
-    "an unknown category": {"category_id": 999},
+    "an unknown category": {"category_id": 999_999_999},
 }
 
 
@@ -116,21 +115,23 @@ def publish_invalid_listings(world: World, table: Any) -> InvalidRequests:
     """
     system = market_of(world)
     requests: list[InvalidRequest] = []
-    require_capabilities(system.profile, "copier")
-    marker = f"With a mistake, by {world.scenario} of {system.run}"
+    marker = f"{api.INVALID_DESCRIPTION} {world.scenario} of {system.run}"
     for mistake in read_mistakes(table, _MISTAKES):
         for kind in (ORDINARY, INVITED, DIRECT):
             (seller,) = system.people(kind, 1)
-            request = seller.build_request(PUBLISH, Listing(0, f"{TITLE} 1", PRICE, seller.user_id, marker))
+            listing = Listing(0, f"{TITLE} 1", PRICE, seller.user_id, marker, category=system.own.categories[0])
+            request = seller.build_request(PUBLISH, listing)
             (response,) = system.send_as_users(
                 [(seller, replace(request, body={**request.body, **_MISTAKES[mistake]}))]
             )
+            if response.status in (200, 201):
+                system.track_listing(seller, replace(listing, id=int(api.listings_in_response(response)[0]["id"])))
             requests.append(InvalidRequest(f"a listing with {mistake}", response))
 
     def find_stored_listings() -> Sequence[str]:
         problems: list[str] = []
-        for side, table_name in TABLES.items():
-            rows = system.stored(side, f"SELECT id FROM {table_name} WHERE description = %s", marker)  # noqa: S608
+        for side in DATABASES:
+            rows = system.stored(side, "SELECT id FROM {listings} l WHERE description = %s", marker)
             if rows:
                 problems.append(f"{len(rows)} invalid listings were stored in the {side}")
         return problems

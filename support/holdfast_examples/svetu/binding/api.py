@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import secrets
 import uuid
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass
 from decimal import Decimal
 from pathlib import Path
@@ -28,8 +28,17 @@ _PATH = "/api/v1/marketplace"
 _PRIVATE_SELLER = {"source_type": "c2c"}  # listings of shops (b2c) always stay with the monolith
 TITLE = "Test lamp"  # the title of every test listing starts with this
 DESCRIPTION = "Made by the acceptance tests"
+INVALID_DESCRIPTION = "With a mistake, by"  # the description of every invalid test listing starts with this
 PRICE = Decimal("45.50")  # has cents, to check that replication keeps them
 _PAGE_SIZE = 100
+GRPC_METHODS = {
+    OPEN: "GetListing",
+    LIST: "ListListings",
+    SEARCH: "SearchListings",
+    PUBLISH: "CreateListing",
+    CHANGE: "UpdateListing",
+    REMOVE: "DeleteListing",
+}
 
 
 @dataclass(frozen=True, slots=True)
@@ -53,10 +62,10 @@ class Listing:
         return {"title": self.title, "price": float(self.price), "description": self.description}
 
 
-def new_listing(seller: int) -> Listing:
+def new_listing(seller: int, category: int) -> Listing:
     """Return an unpublished listing with a unique title, so that a search for it finds no other."""
     title = f"{TITLE} {secrets.token_hex(6)}"
-    return Listing(0, title, PRICE, seller, DESCRIPTION, idempotency_key=str(uuid.uuid4()))
+    return Listing(0, title, PRICE, seller, DESCRIPTION, idempotency_key=str(uuid.uuid4()), category=category)
 
 
 def _listing_request(method: str, listing: Listing, body: Any = None, **headers: str) -> HttpRequest:
@@ -90,19 +99,19 @@ HTTP_REQUEST_BUILDERS: Mapping[str, Callable[[Listing], HttpRequest]] = {
 _CREATE_DEFAULTS = {"currency": "RSD", "quantity": 1}
 # For each operation, the function that builds the gRPC call to the listings service.
 GRPC_REQUEST_BUILDERS: Mapping[str, Callable[[Listing], HttpRequest]] = {
-    OPEN: lambda listing: HttpRequest("", "GetListing", {"id": listing.id}),
-    LIST: lambda listing: HttpRequest("", "ListListings", {"user_id": listing.seller, "limit": _PAGE_SIZE}),
-    SEARCH: lambda listing: HttpRequest("", "SearchListings", {"query": listing.title, "limit": _PAGE_SIZE}),
+    OPEN: lambda listing: HttpRequest("", GRPC_METHODS[OPEN], {"id": listing.id}),
+    LIST: lambda listing: HttpRequest("", GRPC_METHODS[LIST], {"user_id": listing.seller, "limit": _PAGE_SIZE}),
+    SEARCH: lambda listing: HttpRequest("", GRPC_METHODS[SEARCH], {"query": listing.title, "limit": _PAGE_SIZE}),
     PUBLISH: lambda listing: HttpRequest(
         "",
-        "CreateListing",
+        GRPC_METHODS[PUBLISH],
         {**_CREATE_DEFAULTS, "category_id": listing.category, "user_id": listing.seller, **listing.editable_fields},
         {"X-Idempotency-Key": listing.idempotency_key},
     ),
     CHANGE: lambda listing: HttpRequest(
-        "", "UpdateListing", {"id": listing.id, "user_id": listing.seller, **listing.editable_fields}
+        "", GRPC_METHODS[CHANGE], {"id": listing.id, "user_id": listing.seller, **listing.editable_fields}
     ),
-    REMOVE: lambda listing: HttpRequest("", "DeleteListing", {"id": listing.id, "user_id": listing.seller}),
+    REMOVE: lambda listing: HttpRequest("", GRPC_METHODS[REMOVE], {"id": listing.id, "user_id": listing.seller}),
 }
 
 
@@ -119,3 +128,8 @@ def listings_in_response(response: HttpResponse) -> Sequence[Mapping[str, Any]]:
 def pictures_of(listing: Mapping[str, Any]) -> list[tuple[str, bool]]:
     """Return (URL, whether it is the main picture) for each picture of a listing from either backend, in order."""
     return [(image["url"], bool(image.get("is_main", image.get("is_primary")))) for image in listing.get("images", ())]
+
+
+def summarise_ids(listing_ids: Collection[int]) -> str:
+    """Return the number of listings and an example, such as "2 listings, such as id 5"."""
+    return f"{len(listing_ids)} listings, such as id {min(listing_ids)}"

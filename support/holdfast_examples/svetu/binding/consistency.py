@@ -6,8 +6,8 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 
 from holdfast import ComplaintMatcher, Deadline, ScenarioFaults, Unknown, World, throughout, without_complaints
-from holdfast_examples.common.binding.capabilities import require_capabilities
 from holdfast_examples.common.binding.rows import Row, differences, normalize_value
+from holdfast_examples.svetu.binding import search_index
 from holdfast_examples.svetu.binding.api import (
     FALLBACK_HEADER,
     LISTINGS,
@@ -16,43 +16,32 @@ from holdfast_examples.svetu.binding.api import (
     SEARCH,
     Listing,
     listings_in_response,
+    summarise_ids,
 )
-from holdfast_examples.svetu.binding.market import (
-    INVITED,
-    MAIN_PICTURE_COLUMNS,
-    ORDINARY,
-    TABLES,
-    Marketplace,
-    market_of,
-)
+from holdfast_examples.svetu.binding.market import DATABASES, INVITED, ORDINARY, Marketplace, market_of
 from holdfast_examples.svetu.binding.visits import PICTURES_DIFFER, Visit
 
 # Selects every field that both backends store. It leaves out the listings of shops, which are not replicated.
-_SELECT_LISTINGS = """
+_SELECT_ALL_FIELDS = """
 SELECT l.id, l.uuid::text AS uuid, l.user_id, l.category_id, l.title, l.description, l.price, l.currency, l.status,
   l.quantity, l.version, l.created_at AT TIME ZONE 'UTC' AS created_at, l.updated_at AT TIME ZONE 'UTC' AS updated_at,
   l.is_deleted,
-  (SELECT string_agg(concat_ws(' ', url, thumbnail_url, {main}), ', ' ORDER BY display_order)
-   FROM listing_images WHERE listing_id = l.id) AS pictures,
+  (SELECT string_agg(concat_ws(' ', url, thumbnail_url, is_main), ', ' ORDER BY display_order)
+   FROM {pictures} p WHERE listing_id = l.id) AS pictures,
   (SELECT string_agg(attribute_key || ' ' || attribute_value, ', ' ORDER BY attribute_key)
    FROM listing_attributes WHERE listing_id = l.id) AS attributes
-FROM {table} l WHERE l.storefront_id IS NULL
+FROM {listings} l WHERE l.storefront_id IS NULL
+"""
+# The same for the real backends, which share fewer columns. Only one of them keeps the rows of removed listings.
+_SELECT_SHARED_FIELDS = """
+SELECT l.id, l.user_id, l.category_id, l.title, coalesce(l.description, '') AS description, l.price, l.status,
+  l.created_at AT TIME ZONE 'UTC' AS created_at, l.updated_at AT TIME ZONE 'UTC' AS updated_at,
+  (SELECT string_agg(concat_ws(' ', url, is_main), ', ' ORDER BY display_order)
+   FROM {pictures} p WHERE listing_id = l.id) AS pictures
+FROM {listings} l WHERE l.storefront_id IS NULL AND NOT l.is_deleted
 """
 _SELECT_DIGESTS = "SELECT id, md5(one::text) AS digest FROM ({all}) AS one"
 _SELECT_BY_IDS = "SELECT * FROM ({all}) AS one WHERE id = ANY(%s)"
-_SELECT_INDEX_MISMATCHES = """
-SELECT coalesce(l.id, d.listing_id) AS id, d.listing_id IS NOT NULL AS found,
-  coalesce(l.status = 'active' AND NOT l.is_deleted, false) AS for_sale
-FROM listings l FULL JOIN search_documents d ON d.listing_id = l.id
-WHERE (coalesce(l.status = 'active' AND NOT l.is_deleted, false)) <> (d.listing_id IS NOT NULL)
-  OR (d.price, d.category_id) <> (l.price, l.category_id)
-  OR NOT tsvector_to_array(d.document) @> tsvector_to_array(to_tsvector('simple', l.title))
-"""
-_INDEX_PROBLEMS = {  # by (whether the listing is in the index, whether it is for sale)
-    (True, False): "removed listings are still in the search index",
-    (False, True): "listings that are for sale are missing from the search index",
-    (True, True): "the search index has a wrong title, price or category",
-}
 _MAX_DETAILED_LISTINGS = 5  # how many differing listings are compared field by field
 _MAX_VISITED_LISTINGS = 10  # how many listings are also requested from both backends
 
@@ -74,7 +63,7 @@ class BackendComparison:
 
 
 def compare_backends(system: Marketplace, only_ids: Collection[int] | None = None) -> BackendComparison:
-    """Compare both databases and the search index, and request the scenario's listings from both backends.
+    """Compare both databases and the example's index, and request the scenario's listings from both backends.
 
     If `only_ids` is given, differences in the databases and the index count only for those listings.
     """
@@ -82,11 +71,9 @@ def compare_backends(system: Marketplace, only_ids: Collection[int] | None = Non
     def is_selected(listing_id: int) -> bool:
         return only_ids is None or listing_id in only_ids
 
-    queries = {
-        side: _SELECT_LISTINGS.format(table=table, main=MAIN_PICTURE_COLUMNS[side]) for side, table in TABLES.items()
-    }
+    query = _SELECT_ALL_FIELDS if system.own.copier else _SELECT_SHARED_FIELDS
     digests: dict[str, dict[int, str]] = {}
-    for side, query in queries.items():
+    for side in DATABASES:
         digests[side] = {
             int(row["id"]): row["digest"] for row in system.stored(side, _SELECT_DIGESTS.format(all=query))
         }
@@ -98,13 +85,13 @@ def compare_backends(system: Marketplace, only_ids: Collection[int] | None = Non
         if digests[MONOLITH].get(listing_id) != digests[LISTINGS].get(listing_id)
     }
 
-    index_rows = system.stored(LISTINGS, _SELECT_INDEX_MISMATCHES) if system.own.search_index else []
+    index_rows = search_index.table_mismatches(system) if system.own.search_index is True else []
     index_mismatches = [row for row in index_rows if is_selected(int(row["id"]))]
 
     detailed_ids = sorted(differing_ids & monolith_ids & service_ids)[:_MAX_DETAILED_LISTINGS]
     rows: dict[str, dict[int, Row]] = {}
     if detailed_ids:
-        for side, query in queries.items():
+        for side in DATABASES:
             rows[side] = {
                 int(row["id"]): row for row in system.stored(side, _SELECT_BY_IDS.format(all=query), detailed_ids)
             }
@@ -138,18 +125,13 @@ def describe_inconsistencies(comparison: BackendComparison) -> list[str]:
     for target, source in ((LISTINGS, MONOLITH), (MONOLITH, LISTINGS)):
         if missing_ids := comparison.missing[target]:
             problems.append(
-                f"listings published in the {source} did not reach the {target}: {_summarise_ids(missing_ids)}"
+                f"listings published in the {source} did not reach the {target}: {summarise_ids(missing_ids)}"
             )
     for monolith_row, service_row in comparison.differing_rows:
         details = "; ".join(differences(monolith_row, service_row, list(monolith_row)))
         cause = _classify_difference(monolith_row, service_row)
         problems.append(f"{cause}: listing {monolith_row['id']} in the {LISTINGS}: {details}")
-    for state, cause in _INDEX_PROBLEMS.items():
-        listing_ids = [
-            int(row["id"]) for row in comparison.index_mismatches if (row["found"], row["for_sale"]) == state
-        ]
-        if listing_ids:
-            problems.append(f"{cause}: {_summarise_ids(listing_ids)}")
+    problems.extend(search_index.describe_mismatches(comparison.index_mismatches))
     for visit in comparison.visits:
         problems.extend(_visibility_problems(visit))
     return problems
@@ -157,7 +139,7 @@ def describe_inconsistencies(comparison: BackendComparison) -> list[str]:
 
 def _classify_difference(monolith_row: Row, service_row: Row) -> str:
     """Return a message that says in which way two copies of a listing differ."""
-    if monolith_row["version"] != service_row["version"]:
+    if any(monolith_row.get(column) != service_row.get(column) for column in ("version", "updated_at")):
         return "a change to a listing was not copied to the other backend"
     if normalize_value(monolith_row["price"]) != normalize_value(service_row["price"]):
         return f"prices differ between the {MONOLITH} and the {LISTINGS}"
@@ -173,23 +155,18 @@ def _visibility_problems(visit: Visit) -> list[str]:
     """
     if FALLBACK_HEADER in visit.response.headers:
         return [f"the {MONOLITH} had to respond in place of the {LISTINGS}"]
+    backend = visit.served_by or "marketplace"
     titles = [listing.get("title") for listing in listings_in_response(visit.response)]
     if titles.count(visit.listing.title) > 1:
         return [f"publishing a listing once created a duplicate: {visit.listing.title}"]
     if not visit.listing.removed:
         return [
-            f"a customer got a wrong response from the {visit.served_by}: {problem}"
-            for problem in visit.response_problems()
+            f"a customer got a wrong response from the {backend}: {problem}" for problem in visit.response_problems()
         ]
     still_visible = not visit.response_problems() if visit.operation == SEARCH else visit.response.status != 404
     if still_visible:
-        return [f"a removed listing is still there for customers of the {visit.served_by}: {visit.listing.id}"]
+        return [f"a removed listing is still there for customers of the {backend}: {visit.listing.id}"]
     return []
-
-
-def _summarise_ids(listing_ids: Collection[int]) -> str:
-    """Return the number of listings and an example, such as "2 listings, such as id 5"."""
-    return f"{len(listing_ids)} listings, such as id {min(listing_ids)}"
 
 
 def are_the_same() -> ComplaintMatcher[BackendComparison]:
@@ -209,7 +186,6 @@ def assert_nothing_copied(world: World, duration_s: float) -> None:
 
     Raises Unknown if the scenario has published no listing.
     """
-    require_capabilities(world.installation.profile, "copier")
     system = market_of(world)
     if not system.listings_by_id:
         raise Unknown("no listing was published, so none could be copied; publish one in an earlier step")
@@ -218,9 +194,9 @@ def assert_nothing_copied(world: World, duration_s: float) -> None:
         lambda rows: [f"listing {row['id']} was copied to the listings service" for row in rows],
     )
     headline = "Listings were copied to the listings service although the rollout is switched off"
-    query = "SELECT id FROM listings WHERE id = ANY(%s)"
+    titles = [listing.title for listing in system.listings_by_id.values()]  # each database may have ids of its own
     throughout(
-        lambda _: system.stored(LISTINGS, query, list(system.listings_by_id)),
+        lambda _: system.stored(LISTINGS, "SELECT id FROM listings WHERE title = ANY(%s)", titles),
         nothing_copied,
         duration_s,
         headline,

@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
+from typing import Any
 
-from holdfast import ComplaintMatcher, without_complaints
+from holdfast import ComplaintMatcher, Unknown, without_complaints
 from holdfast.plugin.traffic import (
     MAX_PROBE_RUN_S,
     Attempt,
@@ -25,6 +26,7 @@ from holdfast_examples.common.binding.capabilities import require_capabilities
 from holdfast_examples.common.binding.rows import Row
 from holdfast_examples.svetu.binding.api import (
     CHANGE,
+    GRPC_METHODS,
     HTTP_REQUEST_BUILDERS,
     MONOLITH,
     OPEN,
@@ -35,6 +37,7 @@ from holdfast_examples.svetu.binding.api import (
     TITLE,
     Listing,
 )
+from holdfast_examples.svetu.binding.call_counts import CallCounts, read_call_counts
 from holdfast_examples.svetu.binding.market import LEFTOVER_LISTINGS, Marketplace, Person
 
 _PUBLISH_PROBE = "publications"
@@ -62,17 +65,28 @@ RATES_BY_ACTIVITY: Mapping[str, Mapping[str, Mapping[str, float]]] = {
 _EXPECTED_BACKENDS = {"invited": "microservice", "ordinary": "monolith"}  # at a rollout of 0 %
 # These responses guarantee that nothing was published. After any other failure, the outcome is unknown.
 _DEFINITE_REJECTIONS = (ResponsePattern(400, 499), ResponsePattern(503, 503, "error.code", "temporarily_unavailable"))
-_SELECT_PUBLISHED = (
-    "SELECT id, title, description FROM marketplace_listings WHERE description LIKE %s AND NOT is_deleted"
-)
+_SELECT_PUBLISHED = "SELECT id, title, description FROM {listings} l WHERE description LIKE %s AND NOT is_deleted"
+_NOT_COUNTED = "the listings service did not count this request"
 
 
 @dataclass(slots=True)
 class MarketplaceTraffic(Traffic):
-    """Traffic to both backends. The probes also record a failure if the wrong backend serves a request."""
+    """Traffic to both backends. If responses name their backend, the probes record the wrong one as a failure."""
 
     system: Marketplace = field(kw_only=True)
     strict: bool = False  # whether a response from the wrong backend counts as an error for the customer
+    calls_at_start: CallCounts | None = None  # set if the service's counter has to show who served the requests
+    uncounted: set[int] = field(default_factory=set)  # sequence numbers of the service's probe
+
+    def stop(self) -> Any:
+        """Stop the traffic. If the service has counted fewer pages than its customers got, blame the last ones."""
+        journal = super(MarketplaceTraffic, self).stop()
+        if self.calls_at_start:
+            calls = read_call_counts(self.system).since(self.calls_at_start)
+            self.calls_at_start = None
+            served = [attempt.seq for attempt in journal.attempts(_SERVICE_PROBE) if attempt.ok]
+            self.uncounted.update(served[calls.succeeded[GRPC_METHODS[OPEN]] :])
+        return journal
 
     @property
     def writers(self) -> Sequence[str]:
@@ -84,6 +98,7 @@ class MarketplaceTraffic(Traffic):
 
         They come from the monolith, which gets a copy of all.
         """
+        require_capabilities(self.system.profile, "copier")
         stored_rows: list[StoredRow] = []
         for row in self.rows():
             if note := read_note(str(row["description"])):
@@ -95,11 +110,15 @@ class MarketplaceTraffic(Traffic):
 
         The result is empty if the table itself is gone. Raises SqlError if a query fails.
         """
-        table_exists = self.system.stored(MONOLITH, "SELECT 1 WHERE to_regclass('marketplace_listings') IS NOT NULL")
+        table_exists = self.system.stored(
+            MONOLITH, "SELECT 1 WHERE to_regclass(%s) IS NOT NULL", self.system.tables(MONOLITH).name
+        )
         return self.system.stored(MONOLITH, _SELECT_PUBLISHED, f"lg:{self.ledger}:%") if table_exists else []
 
     def as_client_sees(self, attempt: Attempt) -> Attempt:
         """Return the attempt as a customer sees it: unless `strict` is set, a response from either backend is fine."""
+        if attempt.probe == _SERVICE_PROBE and attempt.seq in self.uncounted:
+            return replace(attempt, outcome="fail", error=_NOT_COUNTED)
         return (
             replace(attempt, outcome="ok", error="")
             if SERVED_SIDE_HEADER in attempt.error and not self.strict
@@ -111,7 +130,7 @@ class MarketplaceTraffic(Traffic):
         if not errors:
             return []
         causes = [*self.system.find_corruption(), *self.system.client_errors()]
-        if any(SERVED_SIDE_HEADER in error for error in errors):
+        if any(SERVED_SIDE_HEADER in error or _NOT_COUNTED in error for error in errors):
             causes.append("the monolith had to respond in place of the listings service")
         if any("temporarily_unavailable" in error for error in errors):
             causes.append("customers got errors instead of a fallback response from the monolith")
@@ -124,17 +143,20 @@ def start_traffic(system: Marketplace, activity: str) -> MarketplaceTraffic:
     Half of the requests come from invited customers and half from ordinary ones, and each group gets its own verdict.
     In addition, an invited seller keeps publishing listings.
     """
-    require_capabilities(system.profile, "side_headers", "copier")
+    if not system.own.side_headers:
+        _require_service_in_use(system)
     people = {group: system.people(group, 1)[0] for group in _EXPECTED_BACKENDS}
     base_url = system.monolith_client.base
     seller = people["invited"]
-    listing = system.publish_and_replicate(seller)
+    own_listing = system.publish_and_replicate(seller)
+    # Without a copier, holdfast cannot wait until a new listing is in both backends.
+    listing = own_listing if system.own.copier else min(system.for_sale(), key=_needs_json_escapes)
     ledger = new_ledger(system)
 
     probes: list[HttpProbe | WriteProbe] = []
     for group, rates in RATES_BY_ACTIVITY[activity].items():
         for operation, rate in rates.items():
-            request = HTTP_REQUEST_BUILDERS[operation](listing)
+            request = HTTP_REQUEST_BUILDERS[operation](own_listing if operation == CHANGE else listing)
             probes.append(
                 HttpProbe(
                     f"{group}-{operation}",
@@ -144,13 +166,15 @@ def start_traffic(system: Marketplace, activity: str) -> MarketplaceTraffic:
                     request.method,
                     request.body,
                     expect_words="" if operation == CHANGE else listing.title,
-                    expect_headers={SERVED_SIDE_HEADER: _EXPECTED_BACKENDS[group]},
+                    expect_headers={SERVED_SIDE_HEADER: _EXPECTED_BACKENDS[group]} if system.own.side_headers else {},
                 )
             )
     groups = {probe.name: probe.name.partition("-")[0] for probe in probes}
 
     title = f"{TITLE} {{seq}}"
-    request = HTTP_REQUEST_BUILDERS[PUBLISH](Listing(0, title, PRICE, seller.user_id, "{note}"))
+    request = HTTP_REQUEST_BUILDERS[PUBLISH](
+        Listing(0, title, PRICE, seller.user_id, "{note}", category=own_listing.category)
+    )
     probes.append(
         WriteProbe(
             _PUBLISH_PROBE,
@@ -165,6 +189,8 @@ def start_traffic(system: Marketplace, activity: str) -> MarketplaceTraffic:
         )
     )
     tracked_listings = system.left_data.track(LEFTOVER_LISTINGS, counted=False)
+    strict = activity == _STRICT_ACTIVITY
+    calls = read_call_counts(system) if strict and not system.own.side_headers else None
     run = system.observer.start(ProbePlan(probes, MAX_PROBE_RUN_S))
     spec = TrafficSpec(
         peer_probes=[_MONOLITH_PROBE],
@@ -174,7 +200,7 @@ def start_traffic(system: Marketplace, activity: str) -> MarketplaceTraffic:
         groups=groups,
     )
     customers = MarketplaceTraffic(
-        run, ledger, _SERVICE_PROBE, specification=spec, system=system, strict=activity == _STRICT_ACTIVITY
+        run, ledger, _SERVICE_PROBE, specification=spec, system=system, strict=strict, calls_at_start=calls
     )
 
     def remove_listings() -> None:
@@ -183,6 +209,19 @@ def start_traffic(system: Marketplace, activity: str) -> MarketplaceTraffic:
 
     system.clean_up("remove the listings that the test seller published", remove_listings)
     return customers
+
+
+def _require_service_in_use(system: Marketplace) -> None:
+    """Raise Unknown unless invited customers reach the listings service, without which the traffic proves nothing."""
+    system.require_reliable_counter()
+    if pods := system.pods_that_bypass_service():
+        raise Unknown(f"{', '.join(pods)} did not pass the request of an invited customer on to the listings service")
+    system.service_was_used = True
+
+
+def _needs_json_escapes(listing: Listing) -> bool:
+    """Return whether a JSON response may spell the listing's title differently."""
+    return not (listing.title.isascii() and set(listing.title).isdisjoint('"\\<>&'))
 
 
 def _request_headers(system: Marketplace, person: Person) -> Mapping[str, str]:

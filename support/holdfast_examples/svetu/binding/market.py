@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import time
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from datetime import timedelta
@@ -20,6 +21,7 @@ from holdfast import (
     HttpResponse,
     Installation,
     Pod,
+    ScenarioFaults,
     SqlError,
     Unknown,
     World,
@@ -33,15 +35,28 @@ from holdfast_examples.common.binding.capabilities import require_capabilities
 from holdfast_examples.common.binding.overrides import changes_settings, override_environment
 from holdfast_examples.common.binding.responses import has_http_status
 from holdfast_examples.common.binding.rows import Row
+from holdfast_examples.common.binding.waiting import wait_until
 from holdfast_examples.svetu.binding import api
-from holdfast_examples.svetu.binding.api import COPIER, DESCRIPTION, LISTINGS, MONOLITH, PUBLISH, REMOVE, TITLE, Listing
+from holdfast_examples.svetu.binding.api import (
+    CHANGE,
+    COPIER,
+    DESCRIPTION,
+    LIST,
+    LISTINGS,
+    MONOLITH,
+    OPEN,
+    PUBLISH,
+    REMOVE,
+    TITLE,
+    Listing,
+)
+from holdfast_examples.svetu.binding.call_counts import COUNTERS, read_call_counts
 from holdfast_examples.svetu.binding.grpc import GrpcService
 from holdfast_examples.svetu.binding.reasons import REASONS
 from holdfast_examples.svetu.binding.settings import MarketplaceSettings
+from holdfast_examples.svetu.binding.tables import C2C_TABLES, MONOLITH_TABLES, SERVICE_TABLES, ListingTables
 
 DATABASES = {MONOLITH: "monolith database", LISTINGS: "listings database"}
-TABLES = {MONOLITH: "marketplace_listings", LISTINGS: "listings"}
-MAIN_PICTURE_COLUMNS = {MONOLITH: "is_main", LISTINGS: "is_primary"}  # the column that marks a listing's main picture
 # Kinds of users. A "similar" user's id resembles that of an invited (canary) customer. A "direct" user calls the
 # listings service without the monolith.
 ORDINARY, INVITED, STAFF, SIMILAR, DIRECT = "ordinary", "invited", "staff", "similar", "direct"
@@ -51,16 +66,21 @@ BREAKER_STATE_METRIC = "marketplace_circuit_breaker_state"  # a metric of each m
 _FIRST_STAFF_ID = 900_000  # higher than any customer's id
 _CLEANUP_CONCURRENCY = 8
 _REPLICATION_TIMEOUT_S = 5.0  # the promised time for a change to reach the other backend
+_QUIET_S = 1.0  # for which nobody else may call the listings service, if its counter is to be evidence
 _LOG_WINDOW_S = 120  # long enough to cover a scenario's requests
 _TOKEN_LIFETIME = timedelta(hours=2)  # longer than any scenario
 # Leaves out test listings, because the scenarios that run in parallel will change and remove theirs.
 _SELECT_FOR_SALE = """
-SELECT id, title, price, user_id, description, storefront_id,
-  (SELECT array_agg(url ORDER BY display_order) FROM listing_images WHERE listing_id = l.id) AS pictures,
-  (SELECT array_agg({main} ORDER BY display_order) FROM listing_images WHERE listing_id = l.id) AS main
-FROM {table} l
+SELECT id, title, price, user_id, coalesce(description, '') AS description, storefront_id,
+  (SELECT array_agg(url ORDER BY display_order) FROM {pictures} p WHERE listing_id = l.id) AS pictures,
+  (SELECT array_agg(is_main ORDER BY display_order) FROM {pictures} p WHERE listing_id = l.id) AS main
+FROM {listings} l
 WHERE (storefront_id IS NOT NULL) = %s AND status = 'active' AND NOT is_deleted AND title NOT LIKE %s
-  AND (NOT %s OR EXISTS (SELECT FROM listing_images WHERE listing_id = l.id)) ORDER BY id LIMIT 100
+  AND (NOT %s OR EXISTS (SELECT FROM {pictures} p WHERE listing_id = l.id)) ORDER BY id LIMIT 100
+"""
+_SELECT_OTHERS = """
+SELECT id, user_id FROM {listings} l
+WHERE id = ANY(%s) AND NOT is_deleted AND title NOT LIKE %s AND NOT starts_with(coalesce(description, ''), %s)
 """
 # Selects listings that have holdfast's title and description, and are too old to belong to a running scenario.
 # The background traffic writes a description that starts with "lg:".
@@ -110,7 +130,9 @@ class Marketplace(Installation):
         self.settings: dict[str, str] = {}  # the monolith's settings that this scenario has overridden
         # If set, the index of the monolith pod that gets all requests. Each pod has its own circuit breaker.
         self.pinned_pod_index: int | None = None
-        self._eventually = world.eventually
+        self.service_was_used = False  # whether the service's counter has shown calls from the monolith
+        self._world = world
+        self._settings_changes: list[object] = []  # the injections that `change_environment` has made
         self._tokens: dict[Person, str] = {}
         self._sellers: dict[int, Person] = {}
 
@@ -130,6 +152,10 @@ class Marketplace(Installation):
         }
         users = users_by_kind.get(kind) or [Person(user_id) for user_id in ordinary_ids]
         return [users[index % len(users)] for index in range(number)]
+
+    def new_listing(self, seller: Person) -> Listing:
+        """Return an unpublished listing of this seller, with a unique title."""
+        return api.new_listing(seller.user_id, self.own.categories[0])
 
     def track_listing(self, seller: Person, listing: Listing) -> None:
         """Record the expected state of a seller's latest listing, and have it deleted after the scenario."""
@@ -158,24 +184,59 @@ class Marketplace(Installation):
         expect(response, has_http_status(200, 201), "A listing could not be published while preparing the test")
         published = replace(listing, id=int(api.listings_in_response(response)[0]["id"]))
         self.track_listing(seller, published)
+        self.put_on_sale([(seller, published)])
         return published
+
+    def put_on_sale(self, published: Sequence[tuple[Person, Listing]]) -> None:
+        """Activate new listings, if they are drafts. Raises Broken if that fails.
+
+        Raises Unknown if one has the id of a real listing of its seller, which a later step could then overwrite.
+        """
+        if ambiguous := self._ambiguous_ids(published):
+            raise Unknown(
+                f"the test listing {min(ambiguous)} has the same id and seller as a real listing in the other "
+                "database, so holdfast will not change or remove it; give the two databases separate ranges of ids"
+            )
+        if self.own.drafts:
+            requests: list[tuple[Person, HttpRequest]] = []
+            for seller, listing in published:
+                change = seller.build_request(CHANGE, listing)
+                requests.append((seller, replace(change, body={**change.body, "status": "active"})))
+            for response in self.send_as_users(requests, _CLEANUP_CONCURRENCY):
+                expect(response, has_http_status(200), "A new listing could not be put on sale")
+
+    def _ambiguous_ids(self, listings: Sequence[tuple[Person, Listing]]) -> set[int]:
+        """Return the ids under which a request through the monolith could reach a real listing of the same seller.
+
+        Without a copier, each database may count its ids by itself.
+        """
+        sellers = {listing.id: seller.user_id for seller, listing in listings if not seller.direct}
+        if self.own.copier or not sellers:
+            return set()
+        ambiguous: set[int] = set()
+        for side in DATABASES:
+            rows = self.stored(side, _SELECT_OTHERS, list(sellers), f"{TITLE} %", api.INVALID_DESCRIPTION)
+            ambiguous.update(int(row["id"]) for row in rows if sellers[int(row["id"])] == int(row["user_id"]))
+        return ambiguous
 
     def publish_and_replicate(self, seller: Person) -> Listing:
         """Publish a new listing, and return it once it is in both databases and in the search index.
 
         Raises Broken if it does not arrive in time. Without a copier, it is only in the backend that serves the seller.
         """
-        listing = self.publish(seller, api.new_listing(seller.user_id))
+        listing = self.publish(seller, self.new_listing(seller))
         locations: list[tuple[str, str, str]] = []
         if self.own.copier:
-            locations.extend((side, table, "id") for side, table in TABLES.items())
-        if self.own.search_index:
+            locations.extend((side, self.tables(side).name, "id") for side in DATABASES)
+        if self.own.search_index is True and (self.own.copier or seller.direct):
             locations.append((LISTINGS, "search_documents", "listing_id"))
         for side, table, column in locations:
             source = MONOLITH if side == LISTINGS else LISTINGS
             headline = f"Listings published in the {source} did not reach the {side}, or cannot be found there"
             query = f"SELECT 1 FROM {table} WHERE {column} = {listing.id}"  # noqa: S608
-            self._eventually(partial(self._count_rows, side, query), equal_to(1), _REPLICATION_TIMEOUT_S, headline)
+            self._world.eventually(
+                partial(self._count_rows, side, query), equal_to(1), _REPLICATION_TIMEOUT_S, headline
+            )
         return listing
 
     def _count_rows(self, side: str, query: str, _: Deadline) -> int:
@@ -188,6 +249,8 @@ class Marketplace(Installation):
         A 404 is retried for a while, because the listing may still be replicating. If it never arrives, it is skipped.
         """
         remaining = list(listings)
+        ambiguous = self._ambiguous_ids(remaining)
+        remaining = [(seller, listing) for seller, listing in remaining if listing.id not in ambiguous]
         failures: list[HttpResponse] = []
 
         def delete_remaining(_: Deadline) -> int:
@@ -206,6 +269,8 @@ class Marketplace(Installation):
             eventually(delete_remaining, equal_to(0), _REPLICATION_TIMEOUT_S, "Every listing must be removed")
         for failure in failures:
             expect(failure, has_http_status(200), "A test listing could not be removed")
+        if ambiguous:
+            raise Unknown(f"test listings were left, as real ones have their ids: {api.summarise_ids(ambiguous)}")
 
     @cached_property
     def own(self) -> MarketplaceSettings:
@@ -238,11 +303,23 @@ class Marketplace(Installation):
         """
         was_enabled = {**self.rollout, **self.settings}.get(FEATURE_FLAG) == "true"
         self.settings |= settings
-        override_environment(
-            world, MONOLITH, self.settings, description, ignore_old_pods=self.pinned_pod_index is not None
-        )
+        self.change_environment(world, MONOLITH, self.settings, description)
         if self.own.copier and FEATURE_FLAG in settings and was_enabled != (settings[FEATURE_FLAG] == "true"):
-            override_environment(world, COPIER, {FEATURE_FLAG: settings[FEATURE_FLAG]}, description)
+            self.change_environment(world, COPIER, {FEATURE_FLAG: settings[FEATURE_FLAG]}, description)
+
+    def change_environment(self, world: World, workload: str, settings: Mapping[str, str], description: str) -> None:
+        """Restart one workload with these variables until the scenario ends, and wait until it serves requests."""
+        outages = self.outages()
+        is_pinned = workload == MONOLITH and self.pinned_pod_index is not None
+        override_environment(world, workload, settings, description, ignore_old_pods=is_pinned)
+        self._settings_changes = [change for change in ScenarioFaults(world).active() if change not in outages]
+
+    def outages(self) -> list[Any]:
+        """Return the injections of the scenario's active faults, other than changes of settings."""
+        faults = ScenarioFaults(self._world)
+        return (
+            [fault for fault in faults.active() if fault not in self._settings_changes] if faults.is_ongoing() else []
+        )
 
     @property
     def monolith_client(self) -> HttpClient:
@@ -315,12 +392,19 @@ class Marketplace(Installation):
             authorized.append(replace(request, headers={**request.headers, "Authorization": authorization}))
         return client.send_all(authorized, at_once)
 
+    def tables(self, side: str) -> ListingTables:
+        """Return the tables with a backend's listings. For the monolith, the profile's list of tables decides."""
+        if side == LISTINGS:
+            return SERVICE_TABLES
+        return C2C_TABLES if C2C_TABLES.name in stores.postgres(self, DATABASES[side]).entry.tables else MONOLITH_TABLES
+
     def stored(self, side: str, statement: str, *params: object) -> list[Row]:
-        """Run an SQL statement in the database of one backend (`MONOLITH` or `LISTINGS`), and return the rows."""
-        if side == MONOLITH:
-            require_capabilities(self.profile, "copier")
+        """Run an SQL statement in the database of one backend (`MONOLITH` or `LISTINGS`), and return the rows.
+
+        In the statement, {listings} and {pictures} stand for that backend's tables.
+        """
         database = stores.postgres(self, DATABASES[side])
-        return database.sql.ask(database.primary_address, statement, list(params))
+        return database.sql.ask(database.primary_address, self.tables(side).fill_in(statement), list(params))
 
     def log_events(self, workload: str, event: str) -> list[Mapping[str, Any]]:
         """Return the recent JSON log lines of a workload's ready pods whose `event` field has this value."""
@@ -332,7 +416,6 @@ class Marketplace(Installation):
 
     def monolith_metrics(self, pod: Pod) -> Mapping[str, float]:
         """Return the Prometheus metrics of a monolith pod, by name."""
-        require_capabilities(self.profile, "market_telemetry")
         return telemetry.metric_totals(self, MONOLITH, pod)
 
     def for_sale(self, *, with_pictures: bool = False, of_shops: bool = False, direct: bool = False) -> list[Listing]:
@@ -342,13 +425,7 @@ class Marketplace(Installation):
         listings service: without a copier, they must then come from its database.
         """
         side = LISTINGS if direct and not self.own.copier else MONOLITH
-        rows = self.stored(
-            side,
-            _SELECT_FOR_SALE.format(table=TABLES[side], main=MAIN_PICTURE_COLUMNS[side]),
-            of_shops,
-            f"{TITLE} %",
-            with_pictures,
-        )
+        rows = self.stored(side, _SELECT_FOR_SALE, of_shops, f"{TITLE} %", with_pictures)
         if not rows:
             raise Unknown(
                 "the marketplace has no active listing of the kind that this step needs; add one outside the tests"
@@ -366,13 +443,49 @@ class Marketplace(Installation):
             for row in rows
         ]
 
+    def require_reliable_counter(self) -> None:
+        """Raise Unknown unless the listings service counts a call of holdfast's, and no other call for a moment."""
+        (caller,) = self.people(DIRECT, 1)
+        before = read_call_counts(self)
+        self.send_as_users([(caller, caller.build_request(LIST, self.new_listing(caller)))])
+        wait_until(self._world, time.monotonic() + _QUIET_S, "The wait for other callers did not end")
+        calls = read_call_counts(self).since(before).received.total()
+        if not calls:
+            raise Unknown(
+                f"holdfast cannot tell which backend served a request, because the metric {COUNTERS[0]} "
+                "of the listings service did not count a call to it"
+            )
+        if calls > 1:
+            raise Unknown(
+                "holdfast cannot tell which backend served a request while others call the listings service. "
+                "Stop their traffic. If they are scenarios of this run, tag this one @serial"
+            )
+
+    def pods_that_bypass_service(self) -> list[str]:
+        """Open a listing at each monolith pod as an invited customer, and name those that do not call the service."""
+        (person,) = self.people(INVITED, 1)
+        request = person.build_request(OPEN, self.for_sale(direct=True)[0])
+        request = replace(request, headers={"Authorization": f"Bearer {self.token_for(person)}"})
+        bypassing: list[str] = []
+        for pod in self.parts.ready_pods(MONOLITH):
+            before = read_call_counts(self)
+            self.pod_client(pod, MONOLITH).ask(request)
+            if not read_call_counts(self).since(before).succeeded:
+                bypassing.append(pod.name)
+        return bypassing
+
     def client_errors(self) -> list[str]:
         """Return a message for each monolith pod that is not calling the listings service.
 
         A pod whose circuit breaker is not closed also gets a request, because only requests can close the breaker.
         """
         if not self.own.market_telemetry:
-            return []
+            if self.settings or not self.service_was_used:  # restoring the settings restarts the monolith anyway
+                return []
+            try:
+                return [f"{pod} does not call the listings service" for pod in self.pods_that_bypass_service()]
+            except (SqlError, Unknown) as error:
+                return [str(error)]
         problems: list[str] = []
         for pod in self.parts.ready_pods(MONOLITH):
             metrics = self.monolith_metrics(pod)

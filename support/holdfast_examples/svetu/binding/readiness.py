@@ -10,9 +10,8 @@ from typing import Any
 
 from holdfast import ComplaintMatcher, SqlError, Unknown, World, attach_table, without_complaints
 from holdfast_examples.common.binding import stores
-from holdfast_examples.common.binding.capabilities import require_capabilities
 from holdfast_examples.svetu.binding import rollout
-from holdfast_examples.svetu.binding.api import LISTINGS, SERVICE
+from holdfast_examples.svetu.binding.api import LIST, LISTINGS, SERVICE
 from holdfast_examples.svetu.binding.grpc import health_problem
 from holdfast_examples.svetu.binding.market import DATABASES, DIRECT, FEATURE_FLAG, INVITED, market_of
 from holdfast_examples.svetu.binding.visits import are_served_by, perform_action, use_search_index
@@ -20,6 +19,7 @@ from holdfast_examples.svetu.binding.visits import are_served_by, perform_action
 _CHECK_TIMEOUT_S = 3.0
 _LIST_ACTION, _SEARCH_ACTION = "ask for the listings of a seller", "search for a listing"
 _CONCURRENT_READERS = 10
+_FORWARDING_CHECK = "the monolith passes a request on to the listings service"
 
 
 def _build_request_check(user_kind: str, action: str, user_count: int = 1) -> Callable[[World], Sequence[str]]:
@@ -32,8 +32,6 @@ def _build_request_check(user_kind: str, action: str, user_count: int = 1) -> Ca
     def check(world: World) -> Sequence[str]:
         system = market_of(world)
         switched_on = system.rollout.get(FEATURE_FLAG) == "true"
-        if user_kind == INVITED:
-            require_capabilities(system.profile, "side_headers", "market_telemetry")
         if user_kind == INVITED and not switched_on:
             return system.client_errors()
         visits = perform_action(
@@ -41,9 +39,11 @@ def _build_request_check(user_kind: str, action: str, user_count: int = 1) -> Ca
         )
         if not switched_on:
             return [str(response) for response in visits.answers if response.status != 200]
+        if not system.own.side_headers and not all(visit.served_by for visit in visits.visits):
+            raise Unknown("the calls to the listings service could not be counted while the request was made")
         problems = list(are_served_by(LISTINGS).complaints(visits))
         if action == _SEARCH_ACTION and system.own.search_index:
-            problems.extend(use_search_index().complaints(visits))
+            problems.extend(use_search_index(system).complaints(visits))
         return problems
 
     return check
@@ -77,9 +77,15 @@ def _check_schema(database: str, world: World) -> Sequence[str]:
 
 
 def _check_grpc_port(world: World) -> Sequence[str]:
-    """Call the listings service's gRPC health check through its Service, and return a message if that fails."""
-    require_capabilities(world.installation.profile, "grpc_health")
-    system, entry = world.installation, world.installation.profile.entry(LISTINGS)
+    """Call the listings service through its Service, and return a message if that fails.
+
+    The call is the gRPC health check, or a request for a list if the service has none.
+    """
+    system, entry = market_of(world), world.installation.profile.entry(LISTINGS)
+    if not system.own.grpc_health:
+        (caller,) = system.people(DIRECT, 1)
+        responses = system.send_as_users([(caller, caller.build_request(LIST, system.new_listing(caller)))])
+        return [str(response) for response in responses if response.status != 200]
     service = next(iter(entry.services))
     address = f"{system.platform.host_of(system.namespace, service)}:{entry.grpc}"
     problem = health_problem(system, address, _CHECK_TIMEOUT_S)
@@ -93,7 +99,7 @@ CHECKS: Mapping[str, Callable[[World], Sequence[str]]] = {
     "the listings service answers a first call": _build_request_check(DIRECT, _LIST_ACTION),
     **{f"the {name} has all its tables": partial(_check_schema, name) for name in DATABASES.values()},
     "a search finds a listing": _build_request_check(DIRECT, _SEARCH_ACTION),
-    "the monolith passes a request on to the listings service": _build_request_check(INVITED, "open a listing"),
+    _FORWARDING_CHECK: _build_request_check(INVITED, "open a listing"),
     "the monolith uses the chosen roll-out settings": lambda world: rollout.inspect_rollout_settings(
         world
     ).differences(),
@@ -151,6 +157,9 @@ def run_smoke_checks(world: World, names: Iterable[str] = CHECKS) -> SmokeCheckR
         except SqlError as error:
             problems = [str(error)]
         checks[name] = (problems, time.monotonic() - started)
+    others_fail = any(problems for name, (problems, _) in checks.items() if name != _FORWARDING_CHECK)
+    if _FORWARDING_CHECK in checks and not (others_fail or market_of(world).own.side_headers):
+        market_of(world).require_reliable_counter()
     rows = [(name, "; ".join(problems) or "works", f"{seconds:.2f} s") for name, (problems, seconds) in checks.items()]
     attach_table("Is the marketplace ready?", ["check", "result", "took"], rows)
     return SmokeCheckResults(checks)

@@ -6,7 +6,7 @@ import contextlib
 import re
 from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass
-from itertools import pairwise
+from itertools import batched, pairwise
 from typing import Any, ClassVar
 
 from hamcrest import equal_to
@@ -15,11 +15,18 @@ from holdfast import Broken, ComplaintMatcher, Deadline, Unknown, World, attach_
 from holdfast.plugin.checks import Inspection
 from holdfast_examples.common.binding import telemetry
 from holdfast_examples.common.binding.capabilities import require_capabilities
-from holdfast_examples.common.binding.overrides import override_environment, override_hit
+from holdfast_examples.common.binding.overrides import override_hit
 from holdfast_examples.common.binding.rows import differences
 from holdfast_examples.svetu.binding.api import COPIER, LISTINGS, MONOLITH
 from holdfast_examples.svetu.binding.market import FEATURE_FLAG, MIXED, Person, market_of
-from holdfast_examples.svetu.binding.visits import Visit, Visits, are_served_by, have_correct_responses, perform_action
+from holdfast_examples.svetu.binding.visits import (
+    Visit,
+    Visits,
+    are_served_by,
+    have_correct_responses,
+    perform_action,
+    require_known_backends,
+)
 
 _PERCENT_SETTING = "MARKETPLACE_ROLLOUT_PERCENT"
 SETTINGS_CHANGE_HITS = [override_hit(MONOLITH)]
@@ -39,6 +46,9 @@ _PERCENTAGE_VALUES = {str(percentage): str(percentage) for percentage in range(1
 _TOLERANCE = 0.1  # the number of moved customers may differ from the expected number by this fraction
 _LOG_TIMEOUT_S = 10.0  # a line usually appears in the pod's log in well under a second
 _CONCURRENCY = 8
+# Without a header in the responses, only the number of moved customers in each group of this size is known. That
+# number must not fall as the rollout grows, and must stay the same across a restart.
+_GROUP_SIZE = 50
 # As in svetu's test document, one customer repeats a request to check that the routing is sticky.
 _REPEAT_CUSTOMER = Person(12345)
 _REPEAT_COUNT = 100
@@ -66,7 +76,7 @@ class RolloutResult:
     percentage: str  # the percentage as it was typed, which may be invalid
     people: Collection[Person]
     moved: Collection[Person]  # the customers whom the listings service served
-    logged_requests: int  # how many of the requests are in the listings service's log
+    logged_requests: int  # how many of the requests the listings service has logged or counted
     logged_as_invalid: bool  # whether the monolith logged the percentage as invalid
     served_by_both: bool = False  # whether one customer's repeated requests were served by both backends
     shops_moved: bool = False  # whether the monolith failed to serve a shop's listing itself
@@ -133,16 +143,14 @@ def apply_rollout_changes(world: World, user_kind: str, user_count: int, table: 
     """
     changes = read_rollout_changes(table)
     system = market_of(world)
-    require_capabilities(system.profile, "side_headers", "market_telemetry", "copier")
     steps: list[RolloutResult] = []
     for switch, share in changes:
         system.pinned_pod_index = 0
         description = f"feature flag {switch}, rollout at {share} %"
-        override_environment(
-            world, MONOLITH, {FEATURE_FLAG: switch, _PERCENT_SETTING: share}, description, ignore_old_pods=True
-        )
+        system.settings |= {FEATURE_FLAG: switch, _PERCENT_SETTING: share}
+        system.change_environment(world, MONOLITH, system.settings, description)
 
-        batch = perform_action(world, system.people(user_kind, user_count), "open a listing", _CONCURRENCY)
+        batch = _open_listings(world, system.people(user_kind, user_count))
         expect(
             batch,
             have_correct_responses(),
@@ -156,12 +164,13 @@ def apply_rollout_changes(world: World, user_kind: str, user_count: int, table: 
             repeated_visits += perform_action(
                 world, [_REPEAT_CUSTOMER] * _REPEAT_COUNT, "open a listing", _CONCURRENCY
             ).visits
-        shop_visits = perform_action(
-            world, system.people(MIXED, 3), "open a listing of a shop"
-        )  # one user of each kind
-        rejections = [
-            line for line in system.log_events(MONOLITH, "setting_rejected") if line.get("name") == _PERCENT_SETTING
-        ]
+        require_known_backends(system, [*batch.visits, *repeated_visits])
+        shops_moved = False
+        if system.own.copier:  # the real monolith keeps the listings of shops in other tables
+            shop_visits = perform_action(world, system.people(MIXED, 3), "open a listing of a shop")
+            shops_moved = not are_served_by(MONOLITH).matches(shop_visits)
+        lines = system.log_events(MONOLITH, "setting_rejected") if system.own.market_telemetry else []
+        rejections = [line for line in lines if line.get("name") == _PERCENT_SETTING]
         steps.append(
             RolloutResult(
                 switch,
@@ -171,7 +180,7 @@ def apply_rollout_changes(world: World, user_kind: str, user_count: int, table: 
                 _count_logged_requests(world, batch, len(moved)),
                 logged_as_invalid=any(str(line.get("value")) == share for line in rejections),
                 served_by_both=len({visit.served_by for visit in repeated_visits}) > 1,
-                shops_moved=not are_served_by(MONOLITH).matches(shop_visits),
+                shops_moved=shops_moved,
             )
         )
     system.pinned_pod_index = 0  # old pods may still be behind the Service
@@ -179,8 +188,22 @@ def apply_rollout_changes(world: World, user_kind: str, user_count: int, table: 
     return RolloutResults(steps)
 
 
+def _open_listings(world: World, people: Sequence[Person]) -> Visits:
+    """Open a listing as each user. If the service's counter is the evidence, do so in groups."""
+    group_size = max(1, len(people)) if market_of(world).own.side_headers else _GROUP_SIZE
+    visits: list[Visit] = []
+    for group in batched(people, group_size, strict=False):
+        visits += perform_action(world, group, "open a listing", _CONCURRENCY).visits
+    return Visits("The request to open a listing", [visit.response for visit in visits], visits)
+
+
 def _count_logged_requests(world: World, visits: Visits, expected: int) -> int:
-    """Return how many of these requests the listings service has logged. Waits a while for the `expected` count."""
+    """Return how many of these requests the listings service has logged. Waits a while for the `expected` count.
+
+    If its log has no request ids, return how many are otherwise known to have reached it.
+    """
+    if not market_of(world).own.market_telemetry:
+        return sum(visit.counted_as_received or visit.served_by == LISTINGS for visit in visits.visits)
 
     def count_logged(_: Deadline) -> int:
         return len(telemetry.logged_ids(world.installation, visits, LISTINGS))
@@ -233,6 +256,12 @@ def log_invalid_percentages() -> ComplaintMatcher[RolloutResults]:
     return _after_every_change("a warning in the log for the invalid percentages only", find_problems)
 
 
+def assert_invalid_percentages_logged(world: World) -> None:
+    """Raise Broken unless the monolith logged each invalid percentage of the latest rollout changes."""
+    require_capabilities(world.installation.profile, "market_telemetry")
+    expect(world.things.get(RolloutResults), log_invalid_percentages(), "An invalid rollout percentage was not logged")
+
+
 def route_configured_share() -> ComplaintMatcher[RolloutResults]:
     """Match if the listings service served about the configured share of customers, and exactly so at 0 and 100 %."""
 
@@ -245,7 +274,7 @@ def route_configured_share() -> ComplaintMatcher[RolloutResults]:
             comparison = "fewer" if actual < expected else "more"
             return [f"{comparison} customers were routed to the listings service than the expected {expected:.0f}"]
         if step.logged_requests != actual:
-            return [f"the listings service logged {step.logged_requests} requests instead of {actual}"]
+            return [f"the listings service received {step.logged_requests} requests instead of {actual}"]
         return []
 
     return _after_every_change("the configured share of customers served by the listings service", find_problems)

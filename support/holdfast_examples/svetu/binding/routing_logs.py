@@ -10,9 +10,9 @@ from holdfast import ComplaintMatcher, World, without_complaints
 from holdfast_examples.common.binding import telemetry
 from holdfast_examples.common.binding.capabilities import require_capabilities
 from holdfast_examples.common.binding.counter_checks import CounterReadings, ExpectedRise, scrape_during
-from holdfast_examples.svetu.binding.api import FALLBACK_HEADER, LISTINGS, MONOLITH, SERVED_SIDE_HEADER
+from holdfast_examples.svetu.binding.api import LISTINGS, MONOLITH, SERVED_SIDE_HEADER
 from holdfast_examples.svetu.binding.market import INVITED, ORDINARY, STAFF, market_of
-from holdfast_examples.svetu.binding.visits import Visit, Visits, perform_action
+from holdfast_examples.svetu.binding.visits import Visit, Visits, perform_action, require_known_backends
 
 _USERS_PER_KIND = 10
 # The expected routing at a rollout of 0 %, for each kind of user: (backend, `user_type` label, routing reason).
@@ -46,7 +46,6 @@ def visit_as_every_user_kind(world: World) -> CounterReadings:
     """Open listings as each kind of user, and return the monolith's counter readings with the expected increases."""
     system = market_of(world)
     visits_by_kind: dict[str, Visits] = {}
-    require_capabilities(system.profile, "side_headers", "market_telemetry")
 
     def open_listings() -> Iterator[None]:
         for kind in _EXPECTED_ROUTING:
@@ -56,8 +55,9 @@ def visit_as_every_user_kind(world: World) -> CounterReadings:
     readings = scrape_during(system, MONOLITH, open_listings())
     world.things.put(VisitsByUserKind(visits_by_kind))
     fallbacks = 0
-    for visits in visits_by_kind.values():
-        fallbacks += sum(FALLBACK_HEADER in response.headers for response in visits.answers)
+    for kind in (INVITED, STAFF):
+        fallbacks += sum(visit.served_by == MONOLITH for visit in visits_by_kind[kind].visits)
+    require_known_backends(system, [visit for visits in visits_by_kind.values() for visit in visits.visits])
     expected_rises = [
         ExpectedRise(
             f"{user_type} requests to the {destination}",
@@ -68,6 +68,11 @@ def visit_as_every_user_kind(world: World) -> CounterReadings:
         for destination, user_type, _ in _EXPECTED_ROUTING.values()
     ]
     expected_rises.append(ExpectedRise("fallback responses from the monolith", fallbacks, "marketplace_fallback_total"))
+    served_itself = sum(visit.served_by == MONOLITH for visit in visits_by_kind[ORDINARY].visits)
+    if served_itself != _USERS_PER_KIND:  # the counters may show the routing rule, and not what really happened
+        labels = partial(_has_route_labels, "monolith", "regular")
+        description = "regular requests that the monolith really served"
+        expected_rises.append(ExpectedRise(description, served_itself, "marketplace_route_total", labels))
     return CounterReadings(expected_rises, readings)
 
 
@@ -79,6 +84,7 @@ def _has_route_labels(destination: str, user_type: str, labels: Mapping[str, str
 def read_routing_logs(world: World) -> RoutingLogs:
     """Read what both backends logged about the requests that `visit_as_every_user_kind` last sent."""
     system = market_of(world)
+    require_capabilities(system.profile, "side_headers", "market_telemetry")
     requests: list[tuple[Visit, str, str]] = []
     for kind, batch in world.things.get(VisitsByUserKind).kinds.items():
         side, _, reason = _EXPECTED_ROUTING[kind]

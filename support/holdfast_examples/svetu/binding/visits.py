@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 from collections import Counter
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
@@ -9,13 +10,13 @@ from decimal import Decimal
 
 from hamcrest import equal_to
 
-from holdfast import ComplaintMatcher, Deadline, HttpResponse, World, expect, without_complaints
+from holdfast import ComplaintMatcher, Deadline, HttpResponse, Unknown, World, expect, without_complaints
 from holdfast.plugin.checks import Comparison, RejectionReason
 from holdfast_examples.common.binding import telemetry
 from holdfast_examples.common.binding.capabilities import require_capabilities
 from holdfast_examples.common.binding.rejections import RequestBatch
-from holdfast_examples.common.binding.rows import differences
-from holdfast_examples.svetu.binding import api
+from holdfast_examples.common.binding.rows import Row, differences
+from holdfast_examples.svetu.binding import api, search_index
 from holdfast_examples.svetu.binding.api import (
     CHANGE,
     LIST,
@@ -28,8 +29,10 @@ from holdfast_examples.svetu.binding.api import (
     SEARCH,
     Listing,
 )
-from holdfast_examples.svetu.binding.market import ORDINARY, TABLES, Marketplace, Person, market_of
+from holdfast_examples.svetu.binding.call_counts import CallCounts, read_call_counts
+from holdfast_examples.svetu.binding.market import DATABASES, ORDINARY, Marketplace, Person, market_of
 from holdfast_examples.svetu.binding.reasons import OUTCOME_UNKNOWN, REASONS
+from holdfast_examples.svetu.binding.settings import OpenSearchIndex
 
 # Special kinds of listing that an action can target. The default, "", is the user's own listing or any for sale.
 _UNKNOWN, _WITH_PICTURES, _OF_SHOP, _OF_OTHER_SELLER, _INVALID = (
@@ -60,6 +63,7 @@ ACTIONS: Mapping[str, tuple[Sequence[str], str]] = {
 PICTURES_DIFFER = "a listing's pictures or their order differ between the two backends"
 _LOG_TIMEOUT_S = 10.0  # a line usually appears in the pod's log in well under a second
 _MAX_EXAMPLES = 5
+_SELECT_LISTING = "SELECT * FROM {listings} l WHERE id = %s AND title LIKE %s"
 _FALLBACK_REASONS = {"breaker_open": "the circuit breaker is open", "unavailable": "the service is unreachable"}
 _UNUSED_LISTING_ID = 999_999_999  # the monolith's ids start at 1, and those of the listings service at 1,000,000,000
 
@@ -72,14 +76,18 @@ class Visit:
     operation: str
     listing: Listing
     response: HttpResponse
+    # What the service's counter shows, if responses do not name their backend. It tells only how many requests of a
+    # batch the service has received and served, so these are attributed to the batch's first requests.
+    counted_backend: str = ""
+    counted_as_received: bool = False
 
     @property
     def served_by(self) -> str:
-        """The backend that served the request, or an empty string if the response does not say."""
-        return (
-            LISTINGS
-            if self.person.direct
-            else api.BACKENDS_BY_HEADER.get(self.response.headers.get(api.SERVED_SIDE_HEADER, ""), "")
+        """The backend that served the request, or an empty string if that is not known."""
+        if self.person.direct:
+            return LISTINGS
+        return self.counted_backend or api.BACKENDS_BY_HEADER.get(
+            self.response.headers.get(api.SERVED_SIDE_HEADER, ""), ""
         )
 
     def response_problems(self) -> list[str]:
@@ -129,21 +137,36 @@ class Visits(RequestBatch):
         return [*problems, *super(Visits, self).complaints(reason)]
 
     def beside_stored(self, world: World) -> Comparison:
-        """Compare each confirmed change with the database of the backend that confirmed it, without waiting."""
-        if not all(visit.person.direct for visit in self.visits):
-            require_capabilities(world.installation.profile, "side_headers")
+        """Compare each confirmed change with the database of the backend that confirmed it, without waiting.
+
+        If the response does not name that backend, either database may have the change.
+        """
         expect(self, have_correct_responses(), "The marketplace did not confirm the request")
         system = market_of(world)
         problems: list[str] = []
         for visit in self.visits:
-            query = f"SELECT * FROM {TABLES[visit.served_by]} WHERE id = %s"  # noqa: S608
-            rows = system.stored(visit.served_by, query, visit.listing.id)
-            if [bool(row["is_deleted"]) for row in rows] != [visit.listing.removed]:
-                problems.append(f"{visit.operation}: a listing was confirmed before it was stored")
-            expected = {**visit.listing.editable_fields, "user_id": visit.listing.seller}
-            for row in rows:
-                problems.extend(differences(expected, row, list(expected)))
+            sides = [visit.served_by] if visit.served_by and not visit.counted_backend else DATABASES
+            rows: list[Row] = []
+            for side in sides:
+                rows += system.stored(side, _SELECT_LISTING, visit.listing.id, f"{api.TITLE} %")
+            problems.extend(_storage_problems(visit, rows))
         return Comparison("the listing", problems)
+
+
+def _storage_problems(visit: Visit, rows: Sequence[Row]) -> list[str]:
+    """Describe how the closest of a listing's rows differs from what was confirmed. A removed one needs no row."""
+    if visit.listing.removed and not rows:
+        return []
+    expected = {**visit.listing.editable_fields, "user_id": visit.listing.seller}
+    return min(
+        (
+            differences(expected, row, list(expected))
+            for row in rows
+            if bool(row["is_deleted"]) == visit.listing.removed
+        ),
+        key=len,
+        default=[f"{visit.operation}: a listing was confirmed before it was stored"],
+    )
 
 
 def perform_action(world: World, people: Sequence[Person], action: str, at_once: int = 1) -> Visits:
@@ -191,14 +214,54 @@ def _send_requests(
 ) -> list[Visit]:
     """Send the operation for each (user, listing), and record the listing's new state after a successful write."""
     requests = [(person, person.build_request(operation, listing)) for person, listing in targets]
+    # During an outage, a scrape of the service could take longer than the outage itself.
+    is_counted = not (system.own.side_headers or all(person.direct for person, _ in targets) or system.outages())
+    before = _try_reading_calls(system) if is_counted else None
+    responses = system.send_as_users(requests, at_once)
+    calls = _try_reading_calls(system, since=before) if before else None
+
     visits: list[Visit] = []
-    for (person, listing), response in zip(targets, system.send_as_users(requests, at_once), strict=True):
+    for (person, listing), response in zip(targets, responses, strict=True):
         listing_id = int(api.listings_in_response(response)[0].get("id", 0)) if operation == PUBLISH else listing.id
         visit = Visit(person, operation, replace(listing, id=listing_id, removed=operation == REMOVE), response)
         if operation not in READS and listing_kind != _OF_OTHER_SELLER and not visit.response_problems():
             system.track_listing(person, visit.listing)
         visits.append(visit)
-    return visits
+    if operation == PUBLISH:
+        system.put_on_sale([(visit.person, visit.listing) for visit in visits if not visit.response_problems()])
+    if calls is None:
+        return visits
+    system.service_was_used |= bool(calls.succeeded)
+    return attribute_calls(visits, calls)
+
+
+def _try_reading_calls(system: Marketplace, since: CallCounts | None = None) -> CallCounts | None:
+    """Read the service's counter, or return None. Only a step that needs the counts is then inconclusive."""
+    with contextlib.suppress(Unknown):
+        counts = read_call_counts(system)
+        return counts.since(since) if since else counts
+    return None
+
+
+def attribute_calls(visits: Sequence[Visit], calls: CallCounts) -> list[Visit]:
+    """Attribute the calls that the service has counted during a batch of one operation to its first requests."""
+    attributed: list[Visit] = []
+    for index, visit in enumerate(visits):
+        method = api.GRPC_METHODS[visit.operation]
+        backend = LISTINGS if index < calls.succeeded[method] else MONOLITH
+        attributed.append(replace(visit, counted_backend=backend, counted_as_received=index < calls.received[method]))
+    return attributed
+
+
+def require_known_backends(system: Marketplace, visits: Sequence[Visit]) -> None:
+    """Raise Unknown if the service's counter has to show who served these requests, but is no evidence of that."""
+    if system.own.side_headers or all(visit.person.direct for visit in visits):
+        return
+    if system.outages():
+        raise Unknown("without `own.side_headers`, holdfast cannot tell which backend serves a request during a fault")
+    system.require_reliable_counter()
+    if not all(visit.served_by for visit in visits):
+        raise Unknown("the calls to the listings service could not be counted while the requests were made")
 
 
 def _choose_listings(
@@ -209,7 +272,7 @@ def _choose_listings(
     `offset` rotates the choice among the listings for sale, so that consecutive reads open different ones.
     """
     if operation == PUBLISH:
-        new_listings = [api.new_listing(person.user_id) for person in people]
+        new_listings = [system.new_listing(person) for person in people]
         if listing_kind == _INVALID:
             return [replace(listing, price=Decimal(0)) for listing in new_listings]
         return new_listings
@@ -257,6 +320,8 @@ def are_served_by(side: str) -> ComplaintMatcher[Visits]:
 
 def _routing_problems(batch: Visits, expected_side: str) -> list[str]:
     """Return messages about the requests that the expected backend did not serve, with any fallback reasons."""
+    if any(visit.counted_backend for visit in batch.visits):
+        return _counted_routing_problems(batch.visits, expected_side)
     fallback_reasons: set[str] = set()
     misrouted: set[str] = set()
     for visit in batch.visits:
@@ -277,15 +342,31 @@ def _routing_problems(batch: Visits, expected_side: str) -> list[str]:
     return problems
 
 
+def _counted_routing_problems(visits: Sequence[Visit], expected_side: str) -> list[str]:
+    """Return a message if the service's counter shows that the expected backend did not serve every request."""
+    if expected_side == MONOLITH:
+        received = sum(visit.counted_as_received for visit in visits)
+        cause = "requests reached the listings service although the rollout does not allow it"
+        return [f"{cause}: it counted {received} of {len(visits)}"] if received else []
+    # The real monolith sends everybody's searches straight to OpenSearch.
+    judged = [visit for visit in visits if visit.operation != SEARCH] or visits
+    served = sum(visit.served_by == LISTINGS for visit in judged)
+    cause = "the monolith responded in place of the listings service"
+    return [f"{cause}, which served {served} of {len(judged)} requests"] if served < len(judged) else []
+
+
 def assert_served_by(world: World, side: str) -> None:
-    """Raise Broken unless the responses and the listings service's log show that this backend served every request."""
-    system, batch = world.installation, world.things.get(Visits)
-    require_capabilities(system.profile, "side_headers", "market_telemetry")
-    if side == MONOLITH:
+    """Raise Broken unless this backend served every request.
+
+    The evidence is each response's header, or else the service's counter. The service's log must agree, if it has ids.
+    """
+    system, batch = market_of(world), world.things.get(Visits)
+    require_known_backends(system, batch.visits)
+    if side == MONOLITH and system.own.market_telemetry:
         headline = "Requests reached the listings service although the rollout does not allow it"
         telemetry.require_not_logged(system, batch, LISTINGS, headline)
     expect(batch, are_served_by(side), f"Not every customer was served by the {side}")
-    if side == LISTINGS:
+    if side == LISTINGS and system.own.market_telemetry:
         telemetry.require_logged(world, LISTINGS)
 
 
@@ -310,15 +391,19 @@ def assert_service_called_once(world: World) -> None:
 
 
 def assert_search_index_used(world: World) -> None:
-    """Raise Broken unless each of the latest searches used the search index."""
-    require_capabilities(world.installation.profile, "search_index")
-    expect(world.things.get(Visits), use_search_index(), "The listings service searches without its index")
+    """Raise Broken unless the search index answers each of the latest searches."""
+    system = market_of(world)
+    require_capabilities(system.profile, "search_index")
+    expect(world.things.get(Visits), use_search_index(system), "The search index does not answer searches")
 
 
-def use_search_index() -> ComplaintMatcher[Visits]:
-    """Match if the X-Search-Source header of every search response says that the index was used."""
+def use_search_index(system: Marketplace) -> ComplaintMatcher[Visits]:
+    """Match if OpenSearch finds each listing that was searched for, or else X-Search-Source names the index."""
 
     def complaints(batch: Visits) -> list[str]:
+        if isinstance(index := system.own.search_index, OpenSearchIndex):
+            searched = [visit.listing for visit in batch.visits if visit.operation == SEARCH]
+            return search_index.opensearch_problems(system, index, searched) if searched else ["nobody has searched"]
         sources = {visit.response.headers.get("x-search-source") for visit in batch.visits if visit.operation == SEARCH}
         return [] if sources == {"index"} else ["the search index was not used"]
 

@@ -50,6 +50,15 @@ spec:
     - {name: grpc, port: 50051, targetPort: grpc}
     - {name: http, port: 8086, targetPort: http}
 ---
+apiVersion: v1
+kind: Service
+metadata:
+  name: opensearch                   # with DOCUMENTED_ONLY, the listings service stands in for OpenSearch
+  labels: {app: listings}
+spec:
+  selector: {app.kubernetes.io/name: listings}
+  ports: [{name: http, port: 9200}]
+---
 apiVersion: apps/v1
 kind: Deployment
 metadata:

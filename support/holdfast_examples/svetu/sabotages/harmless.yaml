@@ -25,3 +25,11 @@
   steps:
     - patch: {kind: configmap, name: svetu-common, body: {data: {EXTRA_FIELDS: "on", LOG_LEVEL: DEBUG}}}
   restart: [Deployment/listings, Deployment/monolith, Deployment/listings-sync]
+- id: SV-H-05
+  kind: live
+  change: "DOCUMENTED_ONLY: no header, error code or metric that the real marketplace lacks, and the profile says so"
+  must_fail: []
+  profile: support/holdfast_examples/svetu/profiles/published.yaml
+  steps:
+    - patch: {kind: configmap, name: svetu-common, body: {data: {DOCUMENTED_ONLY: "true"}}}
+  restart: [Deployment/listings, Deployment/monolith]

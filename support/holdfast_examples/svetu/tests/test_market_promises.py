@@ -136,6 +136,7 @@ class Market:
     """A fake Marketplace that records the requests, and responds with increasing listing ids."""
 
     def __init__(self) -> None:
+        self.own, self.on_sale = OWN, list[Listing]()
         self.sent: list[tuple[Person, HttpRequest]] = []
         self.latest_by_seller: dict[Person, Listing] = {}
         self.listings_by_id: dict[int, Listing] = {}
@@ -143,6 +144,12 @@ class Market:
     def send_as_users(self, requests: Sequence[tuple[Person, HttpRequest]], _: int = 0) -> list[HttpResponse]:
         self.sent += requests
         return [answer({"success": True, "id": 10 + len(self.sent)}, 201) for _ in requests]
+
+    def new_listing(self, seller: Person) -> Listing:
+        return api.new_listing(seller.user_id, 1)
+
+    def put_on_sale(self, published: Sequence[tuple[Person, Listing]]) -> None:
+        self.on_sale += [listing for _, listing in published]
 
     def for_sale(self, **_: bool) -> list[Listing]:
         return [LAMP, replace(LAMP, id=6)]
@@ -168,6 +175,7 @@ def test_later_operations_use_the_listing_that_the_user_published(monkeypatch: p
     assert [call.method for _, call in market.sent] == ["POST", "GET", "GET", "PUT", "DELETE"]
     assert market.sent[1][1].path.startswith("/api/v1/marketplace/listings/11?")
     assert market.listings_by_id[11].removed
+    assert [listing.id for listing in market.on_sale] == [11]
 
 
 def test_whoever_has_no_listing_publishes_one_before_changing_it(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -283,7 +291,7 @@ BACK = steps(step("10", 10), rollout.RolloutResult("true", "10", PEOPLE, PEOPLE[
             steps(step("0", 1)),
             "more customers were routed to the listings service than the expected 0",
         ),
-        (ANNOUNCED, GROWING, steps(step("10", 10, arrived=9)), "logged 9 requests instead of 10"),
+        (ANNOUNCED, GROWING, steps(step("10", 10, arrived=9)), "received 9 requests instead of 10"),
         (ANNOUNCED, GROWING, steps(), "no requests were made"),
         (rollout.have_sticky_routing(), GROWING, BACK, "20 customers switched backends after a restart"),
         (
@@ -375,7 +383,7 @@ def test_the_feature_lists_all_nine_smoke_checks() -> None:
     feature = read(shipped_dir() / "features/svetu/operating/readiness.feature")
     tables = [step.table for scenario in feature.walk_scenarios() for step in scenario.steps if step.table]
     names = [readiness.read_check_names(table) for table in tables]
-    assert names == [list(readiness.CHECKS), list(readiness.HEALTH_CHECKS)]
+    assert names == [list(readiness.CHECKS), list(readiness.HEALTH_CHECKS), list(readiness.CHECKS)[1:3]]
 
 
 @pytest.mark.parametrize("table", [None, [], [{"check": "a typo"}], [{"other": "a search finds a listing"}]])

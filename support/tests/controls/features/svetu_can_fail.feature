@@ -201,3 +201,30 @@ Feature: Sentences about the marketplace can fail
       | state  |
       | well   |
       | broken |
+
+  Scenario Outline: The content of the search index
+    Given a shop whose "content of the search index" is "<state>"
+    Then the search index holds exactly the listings that are for sale within 5 seconds
+
+    Examples:
+      | state  |
+      | well   |
+      | broken |
+
+  Scenario Outline: The calls to a failing service
+    Given a shop whose "calls to a failing service" is "<state>"
+    Then the monolith has stopped calling the listings service after 5 failed requests
+
+    Examples:
+      | state  |
+      | well   |
+      | broken |
+
+  Scenario Outline: The pause of the circuit breaker
+    Given a shop whose "pause of the circuit breaker" is "<state>"
+    Then the monolith has left the listings service alone for 30 seconds
+
+    Examples:
+      | state  |
+      | well   |
+      | broken |

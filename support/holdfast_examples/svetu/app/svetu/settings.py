@@ -14,6 +14,7 @@ OUTAGE_MESSAGES = {
     "temporarily_unavailable": "This cannot be done at the moment. Please try again.",
     "outcome_unknown": "Nobody knows yet whether this was done. Please try again with the same key.",
 }
+ROLLOUT_OFF = "monolith, rollout off"  # the application_name by which the copier knows that it must copy nothing
 UNITS = {"ms": 0.001, "s": 1.0}
 
 
@@ -36,6 +37,7 @@ class CommonSettings(Settings):
     port: int
     monolith_database: str  # both as postgresql://user@host:port/name
     listings_database: str
+    documented_only: bool = False  # leave out what only this example has, and behave like the real marketplace
 
 
 class DatabaseOwnerSettings(CommonSettings):

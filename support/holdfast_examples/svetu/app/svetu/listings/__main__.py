@@ -10,9 +10,11 @@ from ref_common.pages import application
 from ref_common.rpc import GrpcServer
 from ref_common.web import Service
 
+from svetu.health import health_route
 from svetu.listings.auth import CallerAuthenticator
-from svetu.listings.health import Health
+from svetu.listings.health import Health, NoHealth
 from svetu.listings.indexer import Indexer
+from svetu.listings.opensearch import opensearch_routes
 from svetu.listings.service import ListingsHandlers
 from svetu.messages import GRPC_SERVICE_NAME
 from svetu.repository import SEARCH_INDEX, SEARCH_TABLE, service_repository
@@ -33,6 +35,7 @@ class Settings(DatabaseOwnerSettings):
     service_name: str = "listings"
     port: int = 8086
     rpc_port: int = 50051
+    index_api_port: int = 9200  # open only with `documented_only`
     listings_search_index: Literal["postgres", "none"]
     listings_db_pool_max: int = Field(ge=1)
 
@@ -70,16 +73,22 @@ def main() -> None:
     OPEN_CONNECTIONS.set_function(lambda: database.pool.get_stats()["pool_size"])
     use_index = settings.listings_search_index == "postgres"
     side = service_repository(SEARCH_INDEX if use_index else SEARCH_TABLE)
-    listings = ListingsHandlers(database, CallerAuthenticator(settings.jwt_public_key.get_secret_value()), side)
+    callers = CallerAuthenticator(settings.jwt_public_key.get_secret_value())
+    listings = ListingsHandlers(database, callers, side, settings.documented_only)
+    health = NoHealth() if settings.documented_only else Health()
     address = f"0.0.0.0:{settings.rpc_port}"
-    server = GrpcServer(settings, address, GRPC_SERVICE_NAME, listings.methods(), Health(), **KEEPALIVE_OPTIONS)
+    server = GrpcServer(settings, address, GRPC_SERVICE_NAME, listings.methods(), health, **KEEPALIVE_OPTIONS)
     monitor, indexer = DatabaseMonitor(database, server), Indexer(database, use_index)
     service = Service(settings, monitor.last_problem)
     background = (
         run_periodically(monitor.check_database, HEALTH_INTERVAL_S),
         run_periodically(indexer.drain_queue, INDEX_INTERVAL_S),
     )
-    service.run((service.wrap(application([], database, *background)), settings.port), rpc=server)
+    pages = application([health_route(monitor.last_problem)], database, *background)
+    ports = [(service.wrap(pages), settings.port)]
+    if settings.documented_only:
+        ports.append((service.wrap(application(opensearch_routes(database))), settings.index_api_port))
+    service.run(*ports, rpc=server)
 
 
 if __name__ == "__main__":

@@ -3,6 +3,7 @@
 import asyncio
 from typing import Any
 
+import grpc
 from grpc_health.v1 import health, health_pb2
 from ref_common.sabotage import sabotaged
 
@@ -17,3 +18,11 @@ class Health(health.aio.HealthServicer):
         if sabotaged("health-always-serving"):
             return health_pb2.HealthCheckResponse(status=health_pb2.HealthCheckResponse.SERVING)
         return await super().Check(request, context)
+
+
+class NoHealth(health.aio.HealthServicer):
+    """Responds like the real service, which does not implement the gRPC health check."""
+
+    async def Check(self, _request: Any, context: Any) -> Any:
+        """Reject the call."""
+        await context.abort(grpc.StatusCode.UNIMPLEMENTED, "unknown service grpc.health.v1.Health")

@@ -30,7 +30,10 @@ MAX_STATEMENT_TIMEOUT_S = 1.0  # the longest statement timeout, even if the call
 class ListingsHandlers:
     """Implements ListingsService. Handlers reject a call by raising ServiceError, which becomes a gRPC status."""
 
-    def __init__(self, database: Database, callers: CallerAuthenticator, side: ListingRepository) -> None:
+    def __init__(
+        self, database: Database, callers: CallerAuthenticator, side: ListingRepository, documented_only: bool
+    ) -> None:
+        self._documented_only = documented_only
         self._database, self._callers, self._side = database, callers, side
 
     def methods(self) -> dict[str, grpc.RpcMethodHandler[Any, Any]]:
@@ -61,6 +64,10 @@ class ListingsHandlers:
                     if method == "CreateListing":
                         key = dict(context.invocation_metadata()).get("x-idempotency-key")
                         reply, metadata = await self._publish(connection, customer, message, key or str(uuid4()))
+                        if self._documented_only:  # as in the real service
+                            reply.listing.status = "draft"
+                            draft = "UPDATE listings SET status = 'draft' WHERE id = %s"
+                            await connection.execute(draft, [reply.listing.id])
                     else:
                         reply, metadata = await operation(connection, customer, message)
             except ServiceError:
@@ -68,6 +75,8 @@ class ListingsHandlers:
                     context.set_trailing_metadata((("x-listing-version", "0"),))
                     return response_type()
                 raise
+            if self._documented_only:
+                metadata.pop("x-search-source", None)
             context.set_trailing_metadata(tuple(metadata.items()))
             return reply
 

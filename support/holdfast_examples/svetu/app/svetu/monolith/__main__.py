@@ -8,11 +8,13 @@ from ref_common.database import Database
 from ref_common.pages import application
 from ref_common.web import Service
 
+from svetu.health import health_route
+from svetu.monolith import metrics
 from svetu.monolith.client import ListingsClient
 from svetu.monolith.pages import Marketplace
 from svetu.monolith.router import Router
 from svetu.repository import monolith_repository
-from svetu.settings import OUTAGE_MESSAGES, MonolithSettings, connection_params
+from svetu.settings import OUTAGE_MESSAGES, ROLLOUT_OFF, MonolithSettings, connection_params
 from svetu.tokens import TokenVerifier
 
 POOL_SIZE = 10  # all are opened at startup, so that load does not change their number
@@ -35,7 +37,7 @@ def main() -> None:
         connection_params(settings.monolith_database, settings.database_password),
         POOL_SIZE,
         POOL_TIMEOUT_S,
-        settings.service_name,
+        settings.service_name if settings.switched_on else ROLLOUT_OFF,
         OUTAGE_MESSAGES,
         busy_s=BUSY_POOL_TIMEOUT_S,
         min_size=POOL_SIZE,
@@ -49,11 +51,13 @@ def main() -> None:
         database,
         monolith_repository(),
         settings.marketplace_fallback_to_monolith,
+        settings.documented_only,
     )
+    if settings.documented_only:
+        metrics.hide_undocumented()
     connection_watcher = run_periodically(listings.watch, pause_s=0.1)
-    service.run(
-        (service.wrap(application(marketplace.routes(), database, listings, connection_watcher)), settings.port)
-    )
+    routes = [*marketplace.routes(), health_route(lambda: database.ready(HEALTH_TIMEOUT_S))]
+    service.run((service.wrap(application(routes, database, listings, connection_watcher)), settings.port))
 
 
 if __name__ == "__main__":

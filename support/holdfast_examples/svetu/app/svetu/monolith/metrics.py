@@ -1,6 +1,6 @@
 """The monolith's Prometheus metrics for the rollout and the circuit breaker."""
 
-from prometheus_client import Counter, Gauge, Histogram
+from prometheus_client import REGISTRY, Counter, Gauge, Histogram
 from pybreaker import CircuitBreaker, CircuitBreakerListener, CircuitBreakerState
 from ref_common import log
 
@@ -19,6 +19,12 @@ PERCENT = Gauge("marketplace_rollout_percent", "The share that is in force")
 INVITED = Gauge("marketplace_canary_users", "Customers who are invited")
 SWITCHED_ON = Gauge("marketplace_feature_flag_enabled", "1 while the main switch is on")
 STATES = {"closed": 0, "half-open": 1, "open": 2}
+
+
+def hide_undocumented() -> None:
+    """Stop exporting the metrics that the real monolith lacks, or never updates."""
+    for metric in (REASONS, STATE, TRIPS, RECOVERIES, REJECTED, CONNECTED):
+        REGISTRY.unregister(metric)
 
 
 class BreakerListener(CircuitBreakerListener):

@@ -45,7 +45,9 @@ class Marketplace:
         database: Database,
         side: ListingRepository,
         may_fall_back: bool,
+        documented_only: bool,
     ) -> None:
+        self._documented_only = documented_only
         self._tokens, self._router, self._service = tokens, router, service
         self._database, self._side, self._may_fall_back = database, side, may_fall_back
         self._publishing = Publishing(database, side, service)
@@ -73,13 +75,18 @@ class Marketplace:
                 routing.customer = self._tokens.authenticate(request.headers.get("authorization"))
                 response = await handler(request, routing)
             except ServiceError as refusal:
-                response = await errors.handle_service_error(request, refusal)
+                if self._documented_only:
+                    response = _json_response({"error": f"marketplace.{refusal.code}"}, refusal.status)
+                else:
+                    response = await errors.handle_service_error(request, refusal)
+            metrics.REQUEST_DURATION.labels(routing.decision.side, operation).observe(time.monotonic() - started)
+            if self._documented_only:
+                return response
             response.headers["x-served-side"] = routing.served_by
             if routing.fallback:
                 response.headers["x-fallback"] = routing.fallback
             if response.status_code == 503:
                 response.headers["retry-after"] = "1"
-            metrics.REQUEST_DURATION.labels(routing.decision.side, operation).observe(time.monotonic() - started)
             request_context.add_log_fields(
                 user_id=routing.customer.user_id,
                 side=routing.decision.side,
@@ -128,7 +135,7 @@ class Marketplace:
     async def _create(self, request: Request, routing: RequestRouting) -> Response:
         """Handle POST /listings: publish a listing, at most once for each Idempotency-Key."""
         customer, values = require_signed_in(routing.customer), await _read_parameters(request)
-        source, key = _source_type(values), request.headers.get("idempotency-key")
+        source, key = _source_type(values), None if self._documented_only else request.headers.get("idempotency-key")
         shop = {"storefront_id": values.get("storefront_id") if source == "b2c" else None}
         if source == "b2c" and not shop["storefront_id"]:
             raise invalid_request_error(

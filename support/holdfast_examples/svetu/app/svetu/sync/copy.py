@@ -10,6 +10,7 @@ from ref_common.database import Database
 from ref_common.sabotage import sabotaged
 
 from svetu.repository import Connection, ListingRepository
+from svetu.settings import ROLLOUT_OFF
 
 BATCH_SIZE = 100  # changes in one transaction
 PENDING = Gauge("listings_sync_pending", "Changes that are still to be copied", ["direction"])
@@ -50,9 +51,15 @@ class Copier:
         """
         pending = PENDING.labels(self.direction)
         async with self.source.transaction() as source:
-            cursor = await source.execute("SELECT count(*) AS left FROM sync_outbox")
+            cursor = await source.execute(
+                "SELECT count(*) AS left, EXISTS (SELECT FROM pg_stat_activity WHERE application_name = %s) AS off"
+                " FROM sync_outbox",
+                [ROLLOUT_OFF],
+            )
             (row,) = await cursor.fetchall()
             pending.set(row["left"])
+            if row["off"]:  # the monolith was switched off, even if this program was not told
+                return 0
             cursor = await source.execute(
                 "DELETE FROM sync_outbox WHERE seq IN"
                 " (SELECT seq FROM sync_outbox ORDER BY seq LIMIT %s FOR UPDATE SKIP LOCKED) RETURNING listing_id",
