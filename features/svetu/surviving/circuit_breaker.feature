@@ -62,7 +62,7 @@ Feature: Circuit breaker for the listings service
       And the same person opens the listing until the monolith stops calling the listings service
       Then the monolith has stopped calling the listings service after 5 failed requests
       When the failure ends, and an invited customer opens listings until the listings service has served 2
-      Then the monolith has left the listings service alone for 30 seconds
-      When every pod of the listings database is stopped for up to 60 seconds
+      And every pod of the listings database is stopped for up to 60 seconds
       And the same person opens the listing until the monolith stops calling the listings service
-      Then the monolith has stopped calling the listings service after 5 failed requests
+      Then the monolith has left the listings service alone for 30 seconds
+      And the monolith has stopped calling the listings service after 5 failed requests

@@ -28,8 +28,8 @@ from holdfast_examples.svetu.tests.test_market_promises import (
 )
 from support.tests.controls.control import Control, fake, looked_at, thing
 
-_MARKET = {"consistency.market_of": fake(stored=lambda *_: [], listings_by_id={5: None})}
-_HAS_LEFT = fake(stored=lambda *_: [{"id": 5}], listings_by_id={5: None})
+_MARKET = {"consistency.market_of": fake(stored=lambda *_: [], listings_by_id={5: fake(title="Lamp")})}
+_HAS_LEFT = fake(stored=lambda *_: [{"id": 5}], listings_by_id={5: fake(title="Lamp")})
 _EXAMPLE = fake(own=OWN, profile=EXAMPLE)
 _TOKEN = "token"
 # The first digits of the digest of "Bearer token".

@@ -38,6 +38,11 @@ def try_wrong_credentials(world: World, credentials: str) -> InvalidRequests:
     owners = [seller, replace(seller, direct=True)]
     for owner in owners:
         response = system.send_as_users([(owner, owner.build_request(CHANGE, listing))])[0]
+        if response.status == 404 and not system.own.copier:
+            raise Unknown(
+                "only one backend has the invited seller's new listing, so the other's rejections would prove nothing; "
+                "the monolith may have stopped calling the listings service"
+            )
         if response.status != 200:
             raise Unknown(
                 f"even the seller's own token could not change the test listing (status {response.status}); "

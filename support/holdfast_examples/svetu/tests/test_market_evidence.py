@@ -218,3 +218,14 @@ def test_an_invalid_listing_that_was_accepted_is_removed_afterwards(monkeypatch:
     monkeypatch.setattr(access_checks, "read_mistakes", lambda *_: ["a title of one letter"])
     access_checks.publish_invalid_listings(fake(scenario="s"), None)
     assert tracked == [9]
+
+
+@pytest.mark.parametrize(("status", "advice"), [(404, "only one backend has"), (401, "own.signing_key")])
+def test_the_signing_key_is_not_blamed_for_a_missing_listing(
+    monkeypatch: pytest.MonkeyPatch, status: int, advice: str
+) -> None:
+    system = fake(own=fake(copier=False), people=lambda *_: [ANNA, ANNA], publish_and_replicate=lambda _: LAMP)
+    system.send_as_users = lambda _: [HttpResponse("PUT", "/x", status)]
+    monkeypatch.setattr(access_checks, "market_of", lambda _: system)
+    with pytest.raises(Unknown, match=advice):
+        access_checks.try_wrong_credentials(fake(), "no sign-in")
