@@ -14,7 +14,8 @@ OUTAGE_MESSAGES = {
     "temporarily_unavailable": "This cannot be done at the moment. Please try again.",
     "outcome_unknown": "Nobody knows yet whether this was done. Please try again with the same key.",
 }
-ROLLOUT_OFF = "monolith, rollout off"  # the application_name by which the copier knows that it must copy nothing
+# With `documented_only`, holdfast does not tell the copier about the feature flag. This application_name does.
+ROLLOUT_OFF = "monolith, rollout off"
 UNITS = {"ms": 0.001, "s": 1.0}
 
 

@@ -37,7 +37,7 @@ def main() -> None:
         connection_params(settings.monolith_database, settings.database_password),
         POOL_SIZE,
         POOL_TIMEOUT_S,
-        settings.service_name if settings.switched_on else ROLLOUT_OFF,
+        ROLLOUT_OFF if settings.documented_only and not settings.switched_on else settings.service_name,
         OUTAGE_MESSAGES,
         busy_s=BUSY_POOL_TIMEOUT_S,
         min_size=POOL_SIZE,
