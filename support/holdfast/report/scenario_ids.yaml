@@ -3104,3 +3104,69 @@
         stopped or deleted: deleted
       when:
       - the web server is deleted on its server
+- feature: Gradual roll-out
+  rule: Metrics and logs show which program answered, and why
+  scenarios:
+    id.480:
+      name: The metrics count the requests of ordinary customers, invited customers and staff
+      when:
+      - customers and staff open listings
+- feature: Gradual roll-out
+  rule: A mistake in the settings does not stop the marketplace
+  scenarios:
+    id.481:
+      name: With an impossible percentage the monolith starts, and serves everybody
+      when:
+      - '100 ordinary customers use the marketplace after each of these roll-out changes:'
+- feature: Marketplace readiness
+  rule: The listings service can be reached, and really answers
+  scenarios:
+    id.482:
+      name: The listings service can be called at its internal address
+      when:
+      - 'the operator runs these readiness checks:'
+- feature: Publishing and finding listings
+  rule: The search index follows the listings database
+  scenarios:
+    id.483:
+      name: The search index gains new listings, and loses removed ones
+      when:
+      - 3 direct callers each publish a listing
+      - a direct caller removes a listing
+- feature: Publishing and finding listings
+  rule: Many readers do not disturb each other
+  scenarios:
+    id.487:
+      name: Fifty simultaneous readers get the right listings, with a connection pool of any size
+      when:
+      - 50 direct callers open five listings at the same moment
+- feature: Circuit breaker for the listings service
+  rule: Customers return to the listings service automatically when it works again
+  scenarios:
+    id.484:
+      name: Without its database the listings service gets a pause of 30 seconds, which two successes end
+      when:
+      - an invited customer publishes a listing
+      - every pod of the listings database is stopped for up to 60 seconds
+      - the same person opens the listing until the monolith stops calling the listings service
+      - the failure ends, and an invited customer opens listings until the listings service has served 2
+      - every pod of the listings database is stopped for up to 60 seconds
+      - the same person opens the listing until the monolith stops calling the listings service
+- feature: Failure of the listings service
+  rule: Customers of the listings service get their listing even if none of its pods answers
+  scenarios:
+    id.485:
+      name: The monolith serves invited customers while the listings service is stopped
+      when:
+      - an invited customer opens a listing
+      - every pod of the listings service is stopped for up to 60 seconds
+      - meanwhile 5 invited customers each open and search for a listing
+- feature: Failure of the listings service
+  rule: Customers of the listings service get their listing even if none of its pods answers
+  scenarios:
+    id.486:
+      name: The monolith gives up on a frozen listings service after half a second
+      when:
+      - an invited customer opens a listing
+      - every pod of the listings service hangs for up to 30 seconds
+      - meanwhile 3 invited customers each open a listing

@@ -10,7 +10,8 @@ from support.tests.releases.selections import Selector
 
 SPLIT = "and later all databases restart"  # the part before the restart has become a scenario of its own
 WIDENED = "@needs.destructive"  # every total outage has it now; the changelog says so
-# These scenarios check a real store with holdfast's own faults, in place of the example's proxy. The changelog says so.
+NARROWED = "@needs.own."  # a scenario loses such a tag once it runs without that key; the changelog says so
+# These scenarios check a real system with holdfast's own faults, in place of the example's proxy. The changelog says so.
 WITHOUT_PROXY = (
     "An order reserves nothing while the price service is stopped",
     "A report fails while the stock service is stopped",
@@ -24,6 +25,10 @@ WITHOUT_PROXY = (
     "A gateway that starts while the DNS server is down uses the configured address",
     "No order is lost or duplicated while an agent hangs",
     "Customers have an answer in time while the gateway cannot reach the schedulers",
+    "With an impossible percentage the monolith starts, and serves everybody",
+    "Without its database the listings service gets a pause of 30 seconds, which two successes end",
+    "The monolith serves invited customers while the listings service is stopped",
+    "The monolith gives up on a frozen listings service after half a second",
 )
 
 
@@ -41,9 +46,10 @@ def test_a_selection_keeps_its_faults_and_checks(recorded):
     selector = Selector(CHECKOUT)
     assert len(recorded["--tags"]) > 300
     for value, released in recorded["--tags"].items():
-        if "@needs.own." in value:  # a scenario loses such a tag when it no longer needs the example's extra
-            continue
         today = {key: each for key, each in selector.select(value).items() if each["name"] not in WITHOUT_PROXY}
+        if value.startswith(NARROWED):
+            assert faults_of(today) <= faults_of(released), value
+            continue
         if value == WIDENED:
             assert faults_of(today) > faults_of(released)
         else:
@@ -52,5 +58,4 @@ def test_a_selection_keeps_its_faults_and_checks(recorded):
             if not released[key]["name"].endswith(SPLIT):
                 assert len(today[key]["checks"]) >= len(released[key]["checks"]), released[key]["name"]
         lost = [scenario["name"] for key, scenario in released.items() if key not in today]
-        if not value.startswith("@needs.own."):  # a scenario loses such a tag once it runs without that key
-            assert [name for name in lost if not name.endswith(SPLIT)] == [], value
+        assert [name for name in lost if not name.endswith(SPLIT)] == [], value
