@@ -11,7 +11,7 @@ from support.tests.releases.selections import Selector
 SPLIT = "and later all databases restart"  # the part before the restart has become a scenario of its own
 WIDENED = "@needs.destructive"  # every total outage has it now; the changelog says so
 NARROWED = "@needs.own."  # a scenario loses such a tag once it runs without that key; the changelog says so
-# These scenarios check a real system with holdfast's own faults, in place of the example's proxy. The changelog says so.
+# These scenarios check a real system with holdfast's own faults, and not the example's proxy. The changelog says so.
 WITHOUT_PROXY = (
     "An order reserves nothing while the price service is stopped",
     "A report fails while the stock service is stopped",
