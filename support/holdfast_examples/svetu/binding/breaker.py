@@ -13,7 +13,7 @@ from hamcrest import equal_to
 from holdfast import Broken, ComplaintMatcher, Deadline, ScenarioFaults, Unknown, World, eventually, without_complaints
 from holdfast_examples.common.binding.capabilities import require_capabilities
 from holdfast_examples.common.binding.waiting import wait_until
-from holdfast_examples.svetu.binding.api import LIST, LISTINGS, OPEN, Listing
+from holdfast_examples.svetu.binding.api import GRPC_METHODS, LIST, LISTINGS, OPEN, Listing
 from holdfast_examples.svetu.binding.call_counts import CallCounts, read_call_counts
 from holdfast_examples.svetu.binding.market import BREAKER_STATE_METRIC, DIRECT, INVITED, market_of
 from holdfast_examples.svetu.binding.visits import perform_action
@@ -106,7 +106,10 @@ def _open_and_count(world: World, listing: Listing) -> CountedRequest:
     system.send_as_users([(person, person.build_request(OPEN, listing))])
     ended_at = time.monotonic()
     wait_until(world, ended_at + _COUNT_DELAY_S, "The wait for the service's counter did not end")
-    return CountedRequest(started_at, ended_at, read_call_counts(system).since(before))
+    calls = read_call_counts(system).since(before)
+    if calls.received and GRPC_METHODS[OPEN] not in calls.received:
+        raise Unknown(f"others call the listings service ({', '.join(calls.received)}). Stop their traffic")
+    return CountedRequest(started_at, ended_at, calls)
 
 
 @dataclass(frozen=True, slots=True)
@@ -175,6 +178,7 @@ def recover_and_try(world: World, successes: int) -> BreakerPause:
     call = (caller, caller.build_request(LIST, system.new_listing(caller)))
     reason = "The listings service does not answer after the failure has ended"
     world.eventually(lambda _: system.send_as_users([call])[0].status, equal_to(200), _CLOSE_TIMEOUT_S, reason)
+    system.require_reliable_counter()
 
     listing, last_failure = system.for_sale(direct=True)[0], opening.failed[-1]
     at_least, at_most, deadline = 0.0, inf, time.monotonic() + _CLOSE_TIMEOUT_S

@@ -79,7 +79,7 @@ WHERE (storefront_id IS NOT NULL) = %s AND status = 'active' AND NOT is_deleted 
   AND (NOT %s OR EXISTS (SELECT FROM {pictures} p WHERE listing_id = l.id)) ORDER BY id LIMIT 100
 """
 _SELECT_OTHERS = """
-SELECT id, user_id FROM {listings} l
+SELECT id FROM {listings} l
 WHERE id = ANY(%s) AND NOT is_deleted AND title NOT LIKE %s AND NOT starts_with(coalesce(description, ''), %s)
 """
 # Selects listings that have holdfast's title and description, and are too old to belong to a running scenario.
@@ -190,12 +190,12 @@ class Marketplace(Installation):
     def put_on_sale(self, published: Sequence[tuple[Person, Listing]]) -> None:
         """Activate new listings, if they are drafts. Raises Broken if that fails.
 
-        Raises Unknown if one has the id of a real listing of its seller, which a later step could then overwrite.
+        Raises Unknown if one has the id of a real listing, which a later step could then overwrite.
         """
         if ambiguous := self._ambiguous_ids(published):
             raise Unknown(
-                f"the test listing {min(ambiguous)} has the same id and seller as a real listing in the other "
-                "database, so holdfast will not change or remove it; give the two databases separate ranges of ids"
+                f"the test listing {min(ambiguous)} has the same id as a real listing in the other database, "
+                "so holdfast will not change or remove it; give the two databases separate ranges of ids"
             )
         if self.own.drafts:
             requests: list[tuple[Person, HttpRequest]] = []
@@ -206,17 +206,18 @@ class Marketplace(Installation):
                 expect(response, has_http_status(200), "A new listing could not be put on sale")
 
     def _ambiguous_ids(self, listings: Sequence[tuple[Person, Listing]]) -> set[int]:
-        """Return the ids under which a request through the monolith could reach a real listing of the same seller.
+        """Return the ids under which a request through the monolith could reach a real listing.
 
-        Without a copier, each database may count its ids by itself.
+        Without a copier, each database may count its ids by itself. Another seller's listing is at risk too: the
+        monolith checks the owner in one database, and can then fall back to the other.
         """
-        sellers = {listing.id: seller.user_id for seller, listing in listings if not seller.direct}
-        if self.own.copier or not sellers:
+        ids = [listing.id for seller, listing in listings if not seller.direct]
+        if self.own.copier or not ids:
             return set()
         ambiguous: set[int] = set()
         for side in DATABASES:
-            rows = self.stored(side, _SELECT_OTHERS, list(sellers), f"{TITLE} %", api.INVALID_DESCRIPTION)
-            ambiguous.update(int(row["id"]) for row in rows if sellers[int(row["id"])] == int(row["user_id"]))
+            rows = self.stored(side, _SELECT_OTHERS, ids, f"{TITLE} %", api.INVALID_DESCRIPTION)
+            ambiguous.update(int(row["id"]) for row in rows)
         return ambiguous
 
     def publish_and_replicate(self, seller: Person) -> Listing:

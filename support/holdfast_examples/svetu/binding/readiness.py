@@ -150,7 +150,13 @@ def run_smoke_checks(world: World, names: Iterable[str] = CHECKS) -> SmokeCheckR
     """Run the named smoke checks (by default all) in order, and attach a table of the results to the report."""
     _ = world.installation.observer  # start it now, so that its start-up is not timed as part of a check
     checks: dict[str, tuple[Sequence[str], float]] = {}
+    system = market_of(world)
     for name in names:
+        if name == _FORWARDING_CHECK and not (
+            system.rollout.get(FEATURE_FLAG) == "true" or system.own.market_telemetry
+        ):
+            world.remarks.append(f"The feature flag is off, so holdfast did not check that {name}.")
+            continue
         started = time.monotonic()
         try:
             problems = CHECKS[name](world)
@@ -158,8 +164,8 @@ def run_smoke_checks(world: World, names: Iterable[str] = CHECKS) -> SmokeCheckR
             problems = [str(error)]
         checks[name] = (problems, time.monotonic() - started)
     others_fail = any(problems for name, (problems, _) in checks.items() if name != _FORWARDING_CHECK)
-    if _FORWARDING_CHECK in checks and not (others_fail or market_of(world).own.side_headers):
-        market_of(world).require_reliable_counter()
+    if _FORWARDING_CHECK in checks and not (others_fail or system.own.side_headers):
+        system.require_reliable_counter()
     rows = [(name, "; ".join(problems) or "works", f"{seconds:.2f} s") for name, (problems, seconds) in checks.items()]
     attach_table("Is the marketplace ready?", ["check", "result", "took"], rows)
     return SmokeCheckResults(checks)

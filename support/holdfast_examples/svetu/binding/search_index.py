@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import base64
+import re
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 from urllib.parse import quote, urlsplit
@@ -42,10 +43,11 @@ class OpenSearch:
 
     def __init__(self, system: Marketplace, index: OpenSearchIndex) -> None:
         self._index = index
-        host = urlsplit(index.url).netloc
-        self._client = HttpClient(
-            system.observer, index.url.rstrip("/"), host, system.run, system.trust.tls_for_request
-        )
+        url = urlsplit(index.url.rstrip("/"))
+        base = url.geturl()
+        if url.hostname and re.fullmatch(r"[\w-]+", url.hostname):  # a service; the observer is in another namespace
+            base = base.replace(f"//{url.hostname}", f"//{system.platform.host_of(system.namespace, url.hostname)}", 1)
+        self._client = HttpClient(system.observer, base, url.netloc, system.run, system.trust.tls_for_request)
         login = base64.b64encode(f"{index.user}:{system.secret(index.password)}".encode()).decode()
         # Empty headers are not sent. OpenSearch 3 rejects a request id that is not 32 hexadecimal digits.
         self._headers = {"Authorization": f"Basic {login}" if index.password else "", "X-Request-ID": ""}

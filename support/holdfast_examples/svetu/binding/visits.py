@@ -149,13 +149,13 @@ class Visits(RequestBatch):
             rows: list[Row] = []
             for side in sides:
                 rows += system.stored(side, _SELECT_LISTING, visit.listing.id, f"{api.TITLE} %")
-            problems.extend(_storage_problems(visit, rows))
+            problems.extend(_storage_problems(visit, rows, keeps_removed=system.own.copier))
         return Comparison("the listing", problems)
 
 
-def _storage_problems(visit: Visit, rows: Sequence[Row]) -> list[str]:
-    """Describe how the closest of a listing's rows differs from what was confirmed. A removed one needs no row."""
-    if visit.listing.removed and not rows:
+def _storage_problems(visit: Visit, rows: Sequence[Row], *, keeps_removed: bool) -> list[str]:
+    """Describe how the closest of a listing's rows differs from what was confirmed."""
+    if visit.listing.removed and not rows and not keeps_removed:
         return []
     expected = {**visit.listing.editable_fields, "user_id": visit.listing.seller}
     return min(

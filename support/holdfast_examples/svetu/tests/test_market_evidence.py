@@ -112,7 +112,7 @@ def test_a_test_listing_with_the_id_of_a_real_one_is_neither_changed_nor_removed
     sent: list[Any] = []
     system: Any = object.__new__(Svetu)
     system.own = fake(copier=False, drafts=True)
-    system.stored = lambda side, *_: [{"id": 5, "user_id": 7}, {"id": 6, "user_id": 8}] if side == MONOLITH else []
+    system.stored = lambda side, *_: [{"id": 5, "user_id": 8}] if side == MONOLITH else []
 
     def send(requests: Any, _: int) -> list[HttpResponse]:
         sent.extend(request.path for _, request in requests)
@@ -120,7 +120,7 @@ def test_a_test_listing_with_the_id_of_a_real_one_is_neither_changed_nor_removed
 
     system.send_as_users = send
     listings = [(ANNA, LAMP), (ANNA, replace(LAMP, id=6))]
-    with pytest.raises(Unknown, match="the test listing 5 has the same id and seller"):
+    with pytest.raises(Unknown, match="the test listing 5 has the same id as a real listing"):
         system.put_on_sale(listings)
     with pytest.raises(Unknown, match="1 listings, such as id 5"):
         system.remove(listings)
@@ -135,8 +135,10 @@ def test_either_database_may_have_a_confirmed_change(
     removed: bool, deleted_in_rows: list[bool], is_stored: bool
 ) -> None:
     visit = Visit(ANNA, api.CHANGE, replace(LAMP, removed=removed), HttpResponse("PUT", "/x", 200))
-    problems = visits._storage_problems(visit, [PAGE | {"is_deleted": deleted} for deleted in deleted_in_rows])
+    rows = [PAGE | {"is_deleted": deleted} for deleted in deleted_in_rows]
+    problems = visits._storage_problems(visit, rows, keeps_removed=False)
     assert problems == ([] if is_stored else ["change: a listing was confirmed before it was stored"])
+    assert bool(visits._storage_problems(visit, rows, keeps_removed=True)) == (not is_stored or not rows)
 
 
 def test_the_breaker_must_open_after_exactly_five_failures() -> None:
@@ -170,8 +172,16 @@ def test_opensearch_may_hold_drafts_but_no_other_difference() -> None:
 def opensearch_problems(monkeypatch: pytest.MonkeyPatch, status: int, body: object, failure: str = "") -> str:
     """Return what holdfast says about an OpenSearch that gives this response to every request."""
     response = HttpResponse("POST", "/x", status, json.dumps(body), failure=failure)
-    monkeypatch.setattr(search_index, "HttpClient", lambda *_: fake(send=lambda *_: response))
-    system = fake(observer=None, run="r", trust=fake(tls_for_request=None), secret=str)
+
+    def client(_: object, base: str, host: str, *__: object) -> Any:
+        assert (base, host) == ("http://search.market:9200", "search:9200"), "the observer is in another namespace"
+        return fake(send=lambda *_: response)
+
+    monkeypatch.setattr(search_index, "HttpClient", client)
+    platform = fake(host_of=lambda namespace, service: f"{service}.{namespace}")
+    system = fake(
+        observer=None, run="r", trust=fake(tls_for_request=None), secret=str, platform=platform, namespace="market"
+    )
     return "".join(search_index.opensearch_problems(system, OpenSearchIndex(url="http://search:9200"), [LAMP]))
 
 
