@@ -14,7 +14,7 @@ from functools import cached_property
 from typing import Any
 from urllib.parse import urlsplit
 
-from holdfast import HttpResponse, Installation, Pod, Skipped, Unknown, World
+from holdfast import ApiError, HttpResponse, Installation, Pod, Skipped, Unknown, World
 from holdfast.plugin.checks import RejectionReason
 from holdfast.plugin.traffic import Leftover
 from holdfast_examples.common.binding import telemetry
@@ -145,12 +145,16 @@ class Cloud(Installation):
     def _require_prepared_servers(self) -> None:
         """Skip the scenario unless holdfast can watch and remove workloads, and no order makes a server pull images."""
         try:
-            self.engines.require_images(self.own.web_image, self.own.job_image)
-        except Unknown as error:
+            obstacles = self.engines.missing_images(self.own.web_image, self.own.job_image)
+        except (Unknown, ApiError) as error:
+            if "engine" in self.own.model_fields_set:  # the profile says that it is there, so it has failed
+                raise
+            obstacles = [str(error)]
+        if obstacles:
             raise Skipped(
                 "holdfast orders workloads only if it reaches every server's container engine, and that has the test "
-                f"images (profile keys own.engine, own.engine_socket, own.web_image and own.job_image): {error}"
-            ) from error
+                f"images (profile keys own.engine, own.engine_socket, own.web_image and own.job_image): {obstacles[0]}"
+            )
 
     def new_id(self) -> str:
         """Return a new workload id. Ids are zero-padded, so that none is a prefix of another."""

@@ -72,12 +72,17 @@ class Engines:
         self._system, self._settings = system, settings
         self._is_podman: dict[str, bool] = {}  # by server
 
-    def require_images(self, *images: str) -> None:
-        """Raise Unknown unless every server's engine responds and has these images."""
+    def missing_images(self, *images: str) -> list[str]:
+        """Return a message for each of these images that a server lacks."""
+        missing = []
         for pod, image in product(self._agent_pods(), images):
-            if (pod.uid, image) not in _IMAGES_FOUND:
-                self._get(pod, f"/images/{image}/json")
+            if (pod.uid, image) in _IMAGES_FOUND:
+                continue
+            if "Id" in json.loads(self._call_api(pod.name, "GET", f"/images/{image}/json", allowed_status=404)):
                 _IMAGES_FOUND.add((pod.uid, image))
+            else:
+                missing.append(f"{pod.name} lacks {image}")
+        return missing
 
     def servers(self) -> list[str]:
         """Return the names of the servers, which are those of the agent pods that are not terminating."""

@@ -65,8 +65,8 @@ class CloudSettings(Section):
     """the folder on each server with a compose file of two web servers"""
     github: str = Field("", pattern=r"^https?://[^/]+$")
     """the URL at which agents reach the GitHub stub, such as http://github-stub:8090"""
-    repository: str = Field("", pattern=r"^https?://\S+$")
-    """the URL of a Git repository with the test application on its branch `main`; unused if `repositories` is on"""
+    repository: str = Field("", pattern=r"^https?://\S+/holdfast-test-app(\.git)?$")
+    """the URL of a Git repository named holdfast-test-app, with the test application on its branch `main`"""
     stop_and_start: bool = False
     """whether customers can stop and start a workload"""
     output: bool = False

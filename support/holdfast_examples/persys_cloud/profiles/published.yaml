@@ -25,7 +25,7 @@ own:   # the keys that this file does not name are off by default
   server_certificate: server-only-tls
   engine: engine                        # the container beside each agent that reaches its Docker; it needs curl
   engine_socket: /var/run/docker.sock
-  repository: http://github-stub:8090/git/test/repo.git   # replace it by your own; the README says what it holds
+  repository: http://github-stub:8090/git/test/holdfast-test-app.git   # replace it by your own; see the README
   several_schedulers: true              # the team's document tests several of each
   several_servers: true
   example_servers: false

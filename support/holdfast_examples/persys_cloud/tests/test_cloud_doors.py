@@ -12,10 +12,12 @@ from unittest.mock import Mock
 import pytest
 
 from holdfast.base.errors import Refusal, Skipped, Unknown
+from holdfast.kube.errors import ApiError
 from holdfast.profiles import load_profile
 from holdfast_examples.common.tests.local_system import PASSED, Json, LocalSystem
 from holdfast_examples.common.tests.local_system import shipped_steps as shipped_steps
 from holdfast_examples.common.tests.scenario_coverage import promises_by_coverage, published, scenarios, unmet_needs
+from holdfast_examples.persys_cloud.binding import cloud as cloud_binding
 from holdfast_examples.persys_cloud.binding.cloud import cloud_of
 from holdfast_examples.persys_cloud.binding.engines import Engines
 from holdfast_examples.persys_cloud.binding.installation import PersysCloud
@@ -71,10 +73,21 @@ def as_published(request: Json, response: Json) -> Json:
 def test_no_scenario_orders_from_servers_that_lack_the_test_images(
     near: LocalSystem, scenario: Any, tags: set[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(Engines, "require_images", Mock(side_effect=Unknown(NO_IMAGE)))
+    monkeypatch.setattr(Engines, "missing_images", Mock(return_value=[NO_IMAGE]))
     reasons = set(map(PUBLISHED.unmet_need, unmet_needs(PUBLISHED, tags)))
     outcome = near.play(scenario, PUBLISHED, as_published)
     assert outcome in (reasons or {PASSED}) or outcome.endswith(NO_IMAGE)
+
+
+@pytest.mark.parametrize("error", [Unknown("does not respond"), ApiError(400, "BadRequest", "no such container")])
+def test_an_engine_that_fails_skips_a_scenario_only_if_the_profile_names_none(error: Exception) -> None:
+    cloud = Mock(own=Mock(model_fields_set={"engine"}))
+    cloud.engines.missing_images.side_effect = error
+    with pytest.raises(type(error)):
+        cloud_binding.Cloud._require_prepared_servers(cloud)
+    cloud.own = Mock(model_fields_set=set())
+    with pytest.raises(Skipped, match=r"own\.engine"):
+        cloud_binding.Cloud._require_prepared_servers(cloud)
 
 
 def test_the_health_check_after_each_scenario_uses_no_disabled_feature(near: LocalSystem) -> None:

@@ -104,7 +104,12 @@ PROBLEMS_BY_PHRASE: dict[str, Iterable[str]] = {
     "reveals internal details": invalid_orders.error_response_problems(
         make_response(422, error={"message": 'File "/app/x.py"'}), "name"
     ),
-    "does not name image": invalid_orders.error_response_problems(make_response(400, error="Name is needed"), "image"),
+    "does not name image": invalid_orders.error_response_problems(
+        make_response(400, error="Name is needed"), "image", has_fields=False
+    ),
+    "names no field instead of image": invalid_orders.error_response_problems(
+        make_response(400, error="image is needed"), "image"
+    ),
     "by discovery instead of fallback": _published_gateway("10.0.0.1:8085").complaints("fallback"),
     "uses the scheduler 10.0.0.9:8085": _published_gateway("10.0.0.9:8085").complaints("discovery"),
     "an order has failed": _published_gateway("prow:8085", 500).complaints("fallback"),

@@ -71,7 +71,7 @@ class GitHubStub:
             Route("/login/oauth/access_token", self.exchange, methods=["POST"]),
             Route("/user", self.user),
             Route("/user/repos", self.user),
-            Route("/git/test/repo.git/{file:path}", self.file),
+            Route("/git/test/{repository}.git/{file:path}", self.file),
             Route("/git/{way}/test/repo.git/{file:path}", self.file),
             Route("/canary/{name}", self.canary),
             Route("/_calls", self.calls),

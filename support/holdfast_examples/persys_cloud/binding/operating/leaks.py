@@ -162,6 +162,9 @@ def run_leak_test(world: World, count: int) -> LeakMeasurements:
     for pod, values in measurements.baseline.sample.metrics.items():
         if MEMORY not in values:
             world.remarks.append(f"{pod} exports no {MEMORY}, so its memory, files and threads were not checked.")
+    own = cloud_of(world).own
+    if not (own.workload_routes and own.output):
+        world.remarks.append("holdfast deleted the workloads' records itself, so leftover records were not checked.")
     while len(measurements.order_durations) < count:
         measurements.order_durations += [
             order.responses[0].seconds for order in _run_batch(world, measurements.samples)

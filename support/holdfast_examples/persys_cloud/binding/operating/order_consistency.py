@@ -121,17 +121,18 @@ def assert_responses_in_time(world: World, limit: float) -> None:
     )
 
 
-def _gives_reason(attempt: Attempt) -> bool:
-    """Return whether a response is 503 or 504 with an error code, or a server error with a text in place of a code."""
+def _gives_reason(attempt: Attempt, *, has_codes: bool) -> bool:
+    """Return whether a response is 503 or 504 with an error code, or without codes any server error with a text."""
     if attempt.status in _UNAVAILABLE and '"code"' in attempt.error:
         return True
-    return attempt.status >= 500 and bool(_ERROR_TEXT.search(attempt.error))
+    return not has_codes and attempt.status >= 500 and bool(_ERROR_TEXT.search(attempt.error))
 
 
 def assert_rejected_with_reason(world: World) -> None:
     """Raise Broken unless orders were rejected during the fault, each with a reason."""
     refused = [attempt for attempt in attempts_since_fault(world) if not attempt.ok]
-    unclear = [attempt for attempt in refused if not _gives_reason(attempt)]
+    has_codes = cloud_of(world).own.answer_fields
+    unclear = [attempt for attempt in refused if not _gives_reason(attempt, has_codes=has_codes)]
     _REASON_GIVEN.assert_now(
         {f"{attempt.status} {attempt.error}" for attempt in unclear} if refused else ["every order was accepted"]
     )

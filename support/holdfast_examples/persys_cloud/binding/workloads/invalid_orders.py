@@ -88,10 +88,10 @@ def send_invalid_orders(world: World, table: Any) -> InvalidRequests:
     )
 
 
-def error_response_problems(response: HttpResponse, field: str) -> Iterator[str]:
+def error_response_problems(response: HttpResponse, field: str, *, has_fields: bool = True) -> Iterator[str]:
     """Yield a problem if an error response does not name the invalid field, or reveals internal details."""
     reported = [str(error.get("field")) for error in response.json_field("error.details.fields") or ()]
-    if isinstance(text := response.json_field("error"), str):  # an error without fields must name it in its text
+    if not has_fields and isinstance(text := response.json_field("error"), str):
         if not re.search(rf"(?i)\b{field}\b", text):
             yield f"the error response does not name {field}: {text}"
     elif field not in (name.partition(".")[0] for name in reported):
@@ -106,7 +106,7 @@ def assert_fields_named(world: World) -> None:
     pairs = zip(world.things.get(RejectionResponses).answers, world.things.get(InvalidFields).fields, strict=True)
     problems: list[str] = []
     for response, field in pairs:
-        problems.extend(error_response_problems(response, field))
+        problems.extend(error_response_problems(response, field, has_fields=cloud_of(world).own.answer_fields))
     _FIELD_NAMED.assert_now(problems)
 
 
@@ -130,7 +130,7 @@ class FloodResults:
         if not (self.valid_before and self.valid_during and self.invalid):
             raise Unknown("no requests were made")
         if errors := [request.error for request in self.invalid if not request.ok]:
-            yield f"{len(errors)} invalid orders were not rejected with HTTP 400 or 422: {errors[0]}"
+            yield f"{len(errors)} invalid orders were not rejected as invalid: {errors[0]}"
         before_s = median(request.seconds for request in self.valid_before)
         during_s = median(request.seconds for request in self.valid_during)
         if during_s > _MAX_SLOWDOWN_FACTOR * before_s + _NEGLIGIBLE_S:
@@ -145,8 +145,9 @@ def flood_with_invalid_orders(world: World, seconds: float) -> FloodResults:
     urls, tls, margin_s = [cloud.gateway.base + ORDER_PATH], cloud.gateway.tls, world.suite.limits.journal
     valid_probe = HttpProbe("good", _VALID_RATE, urls, method="POST", json=order.body, tls=tls)
     invalid_body = _without_field(kinds.order_body(cloud), "image")
+    rejections = (422,) if cloud.own.answer_fields else (400, 422)
     invalid_probe = HttpProbe(
-        "faulty", _INVALID_RATE, urls, method="POST", json=invalid_body, expect_status=(400, 422), tls=tls
+        "faulty", _INVALID_RATE, urls, method="POST", json=invalid_body, expect_status=rejections, tls=tls
     )
     before = cloud.observer.start(ProbePlan([valid_probe], _BASELINE_S)).wait_end(_BASELINE_S + margin_s)
     during = cloud.observer.start(ProbePlan([valid_probe, invalid_probe], seconds)).wait_end(seconds + margin_s)

@@ -188,11 +188,12 @@ class RepeatedOrder:
 
     responses: Sequence[HttpResponse]
     starts: int
+    marks_repeats: bool = True  # the published product's responses do not
 
     def complaints(self) -> Iterator[str]:
         """Yield problems unless the platform treated the duplicate requests as a single order."""
-        flags = [response.json_field("repeated") for response in self.responses]  # the published product has none
-        if any(flag is not None for flag in flags) and flags.count(False) != 1:
+        flags = [response.json_field("repeated") for response in self.responses]
+        if self.marks_repeats and flags.count(False) != 1:
             yield f"the same order was accepted as new {flags.count(False)} times"
         distinct = {
             (response.status, response.json_field("workloadId"), response.json_field("node_id"))
@@ -211,6 +212,7 @@ def read_repeated_order(world: World) -> RepeatedOrder:
     return RepeatedOrder(
         cloud.current_order.responses,
         sum((event.workload, event.action) == (cloud.current_order.id, "start") for event in events),
+        cloud.own.answer_fields,
     )
 
 
