@@ -40,6 +40,7 @@ APPLICATION, GATEWAY, CLUSTER_SERVICE = "application", "gateway", "cluster servi
 SIMULATOR, MODEL_SERVICE, USAGE_SERVICE = "simulator", "model service", "usage service"
 APPLICATION_DB, CLUSTERS_DB, USAGE_DB = "budapp", "budcluster", "budmetrics"  # the databases
 REQUEST_TIMEOUT_S = 12.0  # the request timeout: longer than any promised response time
+_WRONG_CREDENTIALS = ("Incorrect email or password", "This email is not registered")
 _PAGE_SIZE = 100  # the API's maximum
 _GATEWAY_REDIS_DB = "2"  # holds the API keys and routes
 
@@ -167,7 +168,9 @@ class Platform(OnPostgresAndRedis):
         Raise Broken if the login fails, or Unknown if the platform rejects the account that the profile gives.
         """
         response = self.send(self.login_request(person, **overrides))
-        if response.status in (400, 401) and person.email == self.own.operator.user:
+        # The published platform responds with 400 to wrong credentials, but also to failures of its own.
+        is_rejected = response.status == 401 or any(text in response.text for text in _WRONG_CREDENTIALS)
+        if is_rejected and person.email == self.own.operator.user:
             raise Unknown(f"holdfast cannot log in as {person.email}: check `own.operator` in the profile. {response}")
         expect(response, has_http_status(200), "Somebody with the right password could not log in")
         return dict(response.json_field("token"))

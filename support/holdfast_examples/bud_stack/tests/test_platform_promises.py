@@ -138,7 +138,7 @@ def test_error_must_name_the_invalid_field_and_list_must_hide_foreign_data() -> 
 
 
 def test_rejected_operator_is_inconclusive_but_a_rejected_customer_or_a_server_error_is_broken() -> None:
-    system = FakePlatform({"POST": [error_response(400, "login_refused")] * 2 + [error_response(500, "oops")]})
+    system = FakePlatform({"POST": [error_response(401, "login_refused")] * 2 + [error_response(400, "oops")]})
     operator = replace(ANNA, email=system.own.operator.user)
     with pytest.raises(Unknown, match=r"check `own\.operator`"):
         system.log_in(operator)
@@ -160,8 +160,12 @@ def test_remembered_session_may_announce_no_end(
     monkeypatch.setattr(sessions, "_check_expiry", lambda *_: [])
     tokens = {"access_token": "a", "refresh_token": "r", "expires_in": 60, "refresh_expires_in": 180}
     logins = sessions.SessionPair(tokens, tokens | {"refresh_expires_in": announced}, 0.0, 0.0)
-    problems = sessions.check_lifetimes(FakePlatform({"POST": [json_response()]}), logins, 2)
+    system = FakePlatform({"POST": [json_response()]}, profile=published("bud-stack"))
+    problems = sessions.check_lifetimes(system, logins, 2)
     assert problems == [f"the login response gives a wrong lifetime: {text} seconds" for text in expected]
+    assert sessions.check_lifetimes(FakePlatform({"POST": [json_response()]}), logins, 2), (
+        "the example must announce it"
+    )
 
 
 @pytest.mark.parametrize("text", ["nobody is logged in", "the simulator is down"])

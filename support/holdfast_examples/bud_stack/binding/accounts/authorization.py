@@ -142,11 +142,12 @@ def _escalate_later(system: Platform) -> None:
     customer = system.customer
     route = f"PATCH /users/{system.account_id_of(customer)}"
     requests = [system.request_as(customer, route, {name: value}) for name, value in _ADMIN_FIELDS.items()]
-    # A platform may ignore such a field instead of rejecting it. Its response then shows an ordinary customer.
-    attempts = [
-        FilteredListRequest("the role change", response, PRIVILEGE_ESCALATION, hidden='"admin"')
-        for response in system.send_all(requests, 1)
-    ]
+    attempts: list[InvalidRequest] = []
+    for response in system.send_all(requests, 1):
+        if system.own.refusal_codes:
+            attempts.append(InvalidRequest("the role change", response, PRIVILEGE_ESCALATION))
+        else:  # a platform may ignore such a field instead of rejecting it; the requests below show whether it did
+            attempts.append(FilteredListRequest("the role change", response, PRIVILEGE_ESCALATION, hidden='"admin"'))
     _try_admin_functions(system, customer, attempts)
 
 

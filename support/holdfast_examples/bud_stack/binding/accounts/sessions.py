@@ -124,7 +124,7 @@ def _send_invalid_tokens(
     attempts = []
     for name in read_mistakes(table, _INVALID_TOKENS):
         invalid_token = _INVALID_TOKENS[name](system, genuine)
-        attempt_type = InvalidRequest if invalid_token else MissingToken
+        attempt_type = InvalidRequest if invalid_token or system.own.refusal_codes else MissingToken
         for response in system.send_all(build_requests(system, invalid_token), 1):
             attempts.append(attempt_type(name, response, f"{FORGERY_ACCEPTED}: {name}"))
     checks.register_valid_request(
@@ -266,7 +266,8 @@ def check_lifetimes(system: Platform, logins: SessionPair, slack: float) -> list
         "session": session["refresh_expires_in"],
         "remembered": logins.remembered["refresh_expires_in"],
     }
-    if announced["remembered"] == 0:  # Keycloak announces no end for a session that only expires when it is idle
+    # The published platform's Keycloak announces no end for a session that only expires when it is idle.
+    if announced["remembered"] == 0 and not system.own.refusal_codes:
         del announced["remembered"]
     deviating = [name for name, seconds in announced.items() if abs(seconds - getattr(expected, name)) > slack]
 
