@@ -119,7 +119,12 @@ def _read_rollout(instance: SharedWorkload, role: str, nodes: Collection[str], e
     }
     cannot_start = {node: reason for node, reason in reasons.items() if reason}
     pending = {*nodes} - ready - cannot_start.keys()
-    if pending and instance.kind == DAEMONSETS:  # a node that is off, unreachable or removed starts no pod
+    if pending and instance.kind == DAEMONSETS:
+        # Another worker or run has withdrawn these nodes, because the pod could not run there. No new one will come.
+        for node in pending - nodes_of(_read_workload(instance)):
+            cannot_start[node] = PodsUnschedulable(f"holdfast's {role} could not run on {node}.")
+        pending -= cannot_start.keys()
+        # A node that is off, unreachable or removed starts no pod.
         pending &= {node["metadata"]["name"] for node in instance.cluster.list("nodes") if is_ready(node)}
     return AgentRollout(pods, ready, cannot_start, pending)
 

@@ -247,6 +247,15 @@ def test_a_pod_that_cannot_start_is_removed_without_waiting(
     assert sorted(api.agents()) == ["n000", "n001", "n020", "n030"], "a node that is off may come back"
 
 
+def test_a_worker_does_not_wait_for_a_full_node_that_another_has_withdrawn(api: Nodes) -> None:
+    api.status_of = lambda _, node: FULL if node == "n010" else READY
+    profile = team(api, "shop", "n010", "n020")
+    first = agents.install(api.cluster(), ObserverSection(), [profile], NEVER)
+    assert "n010" not in api.agents()
+    second = rollout.await_ready(first.instance, "observer", 0, {"n010", "n020"})
+    assert (set(second.ready), set(second.pending), set(second.cannot_start)) == ({"n020"}, set(), {"n010"})
+
+
 def test_other_nodes_are_tried_when_all_that_were_chosen_are_full(api: Nodes) -> None:
     api.status_of = lambda _, node: READY if node == "n003" else FULL
     assert install(api, team(api, "shop", "n010")).nodes() == list(api.agents()) == ["n003"]
