@@ -104,6 +104,12 @@ def test_a_quota_that_is_not_enforced_is_reported(seen: quota.AdmissionAttempt, 
     assert words in mismatch(is_rejected_because(QUOTA_EXCEEDED), seen)
 
 
+def test_a_maximum_for_whole_pods_may_reject_a_pod_before_the_quota_does() -> None:
+    demand, rejected = "needs more than the whole system may have", is_rejected_because(QUOTA_EXCEEDED)
+    assert rejected.matches(newcomer(demand, refusal="forbidden: [maximum cpu usage per Pod is 8, but limit is 41]"))
+    assert not rejected.matches(newcomer(demand, refusal="forbidden: minimum cpu usage per Pod is 100m"))
+
+
 def test_leftovers_of_a_rejected_pod_are_reported() -> None:
     assert quota.has_left_nothing().matches(newcomer())
     assert mismatch(quota.has_left_nothing(), newcomer(left=["newcomer-1"])) == "newcomer-1 is left behind"

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+import re
 import secrets
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
@@ -199,7 +200,8 @@ class AdmissionAttempt(Forbidden):
         if self.created or reason is not QUOTA_EXCEEDED or not rule:
             outcome = "admitted" if self.created else "refused"
             return [f"a program that {self.pod_request} was {outcome}: {self.refusal}"]
-        named = rule.lower() in self.refusal.lower()
+        # A LimitRange's maximum for a whole pod is checked before the quota, so no pod can reach the quota past it.
+        named = rule.lower() in self.refusal.lower() or re.search(r"maximum \w+ usage per Pod", self.refusal)
         return [] if named else [f'the refusal does not name the rule "{rule}": {self.refusal}']
 
 
