@@ -14,10 +14,11 @@ import pytest
 from holdfast.base.errors import Broken, ExitCode, Refusal
 from holdfast.base.limits import Limits
 from holdfast.base.waiting import Deadline, eventually
-from holdfast.faults import history
+from holdfast.faults import history, means
 from holdfast.faults.base import FaultRunner
 from holdfast.faults.guards import Guards
 from holdfast.scenario.injection import injector as fault_injection
+from holdfast.scenario.injection.hits import DeclaredHits, Hit, Whom, set_declared_hits
 from holdfast.scenario.platform.workloads import WorkloadReader
 from holdfast.scenario.world import Things, World
 from holdfast.stores.common import health_checks
@@ -49,6 +50,7 @@ class Store:
 
 def world_of(cluster: FakeCluster, *stores: Store) -> World:
     profile = fake(cluster=fake(namespace="shop"), entries=PARTS, entry=PARTS.get, namespace_of=lambda _: "shop")
+    profile.why_no_faults_on = lambda _: ""
     parts = WorkloadReader(cluster.as_cluster(), profile)
     parts.pod_objects = lambda _: cluster.list("pods", "shop")
     parts.states = list
@@ -91,6 +93,18 @@ def test_a_cache_whose_configuration_never_stabilises_breaks_the_promise(
     cache.name, cache.never_settles = "cache", partial(RedisStore.never_settles, cache)
     with pytest.raises(expected_error, match=BLIND):
         fault_injection.injector(world_of(shop(), cache))
+
+
+@pytest.mark.parametrize(("target", "expected_error"), [("cache", Broken), ("database", Refusal)])
+def test_a_cache_that_never_stabilises_breaks_no_promise_of_the_database(
+    target: str, expected_error: type[Exception]
+) -> None:
+    cache = MagicMock(RedisStore, unsettled=lambda _: [BLIND], never_settles=lambda: True)
+    cache.name = "cache"
+    world = world_of(shop(), cache)
+    set_declared_hits(world, DeclaredHits("a step", [Hit(means.KILL, Whom.PRIMARY, entries=(target,))]))
+    with pytest.raises(expected_error, match=BLIND):
+        fault_injection.injector(world)
 
 
 def test_brief_instability_is_waited_out_only_before_the_first_fault() -> None:

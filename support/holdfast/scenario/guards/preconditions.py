@@ -14,6 +14,7 @@ from holdfast.faults.base import FaultRunner
 from holdfast.findings.finding import Finding
 from holdfast.kube.workloads import is_ready
 from holdfast.scenario.guards.cordons import reject_if_all_cordoned
+from holdfast.scenario.injection.hits import get_declared_hits
 from holdfast.scenario.judging.blame import suggested_fixes
 from holdfast.scenario.platform.workloads import Workload, all_pods
 from holdfast.scenario.traffic.watch import FULL_RECOVERY_S
@@ -36,7 +37,7 @@ def require_disruptive_tag(world: World) -> None:
 def require_healthy_system(world: World, runner: FaultRunner) -> None:
     """Wait until the platform is healthy enough for a first fault. Raise Refusal on a timeout.
 
-    Raise Broken instead if a component is configured so that it can never become stable.
+    Raise Broken instead if the fault's target is configured so that it can never become stable.
     """
     system = world.installation
     reject_if_all_cordoned(system)
@@ -135,9 +136,10 @@ def require_all_replicas(world: World) -> None:
 def require_settled_components(world: World) -> None:
     """Wait until every component is stable before the first fault. Raise Refusal on a timeout.
 
-    A problem before the fault says nothing about the promise. But if the component is configured so that it can never
-    become stable, raise Broken.
+    A problem before the fault says nothing about the promise. But if the fault's own target is configured so that it
+    can never become stable, raise Broken.
     """
+    hits = get_declared_hits(world).hits
     timeout = world.suite.limits.at_rest
     settled: ComplaintMatcher[Sequence[Complaint]] = without_complaints("a stable state before the first fault", list)
     for component in world.components:
@@ -145,7 +147,8 @@ def require_settled_components(world: World) -> None:
         try:
             world.eventually(component.unsettled, settled, timeout, reason)
         except Broken as error:
-            if isinstance(component, Workload) and component.never_settles():
+            is_target = hits is None or any(component.name in hit.entries for hit in hits)
+            if is_target and isinstance(component, Workload) and component.never_settles():
                 raise
             raise _unhealthy_system_error(reason, component.unsettled(Deadline(timeout))) from error
 
