@@ -113,7 +113,9 @@ def _required_systems(cluster: choice.ClusterChoice, folders: Set[str]) -> list[
     namespaces: set[str] = set()
     for name, profile in _load_profiles(cluster).items():
         if folders & {*profile.promises, TEAM_FEATURES}:
-            names += [name, *profile.promises]
+            names.append(name)
+            if name not in profile.promises and not _is_teams_namespace(cluster, profile.cluster.namespace):
+                names += profile.promises
             namespaces.add(profile.cluster.namespace)
     if namespaces - {system.namespace for system in systems.find_by_names(names)}:
         # A user's profile may describe one of the set-ups, which must then not be scaled to zero.
@@ -121,6 +123,13 @@ def _required_systems(cluster: choice.ClusterChoice, folders: Set[str]) -> list[
             deployed = systems.deployed_namespaces(cluster.connect())
             names += [name for name, namespace in deployed.items() if namespace in namespaces]
     return systems.find_by_names(names)
+
+
+def _is_teams_namespace(cluster: choice.ClusterChoice, namespace: str) -> bool:
+    """Return whether the namespace exists without an example in it, as when a team has deployed its real system."""
+    with suppress(Refusal, ApiError):
+        return systems.LABEL not in cluster.connect().get("namespaces", namespace)["metadata"].get("labels", {})
+    return False
 
 
 def _install_renderer() -> None:

@@ -76,3 +76,12 @@ def test_a_setup_keeps_running_if_a_profile_uses_its_namespace(monkeypatch, deli
     monkeypatch.setattr(hooks, "_load_profiles", lambda _: {"orders.yaml": load_profile("patroni")})
     monkeypatch.setattr(systems, "deployed_namespaces", lambda _: delivered)
     assert hooks._required_systems(MagicMock(), {"postgres"}) == awake
+
+
+@pytest.mark.parametrize(("labels", "deployed"), [({}, []), ({systems.LABEL: "svetu"}, ["svetu"])])
+def test_no_example_is_deployed_for_a_teams_real_system(monkeypatch, labels, deployed):
+    profile = MagicMock(promises=["svetu"], cluster=MagicMock(namespace="svetu"))
+    monkeypatch.setattr(hooks, "_load_profiles", lambda _: {"mine": profile})
+    cluster = MagicMock()
+    cluster.connect().get.return_value = {"metadata": {"labels": labels}}
+    assert [system.name for system in hooks._required_systems(cluster, {"svetu"})] == deployed
