@@ -123,7 +123,7 @@ def test_harmless_variants_are_tried_together_unless_they_contradict_each_other(
     assert _tried("JS-H-11", "JS-H-13") == [["JS-H-11"], ["JS-H-13"]], "both make starts slow"
     assert _tried("JS-S-28", "JS-S-30") == [["JS-S-28"], ["JS-S-30"]], "each must be caught by itself"
     assert ["HD-H-01", "HD-H-02", "HD-H-03", "HD-H-04"] in _tried("harmless")
-    assert len(_tried("harmless")) == 11, "three of the shop, two of hello-dd, one of each other system and kind"
+    assert len(_tried("harmless")) == 14, "three of the shop, two of each other system, one of each kind"
 
 
 def test_variants_that_change_the_same_field_are_incompatible() -> None:

@@ -96,7 +96,7 @@ def test_the_catalogue_claims_nothing_for_what_has_never_run():
     assert len(last_results) == len(promises())
     assert set(last_results) == {"not checked", *own_tests}
     assert re.search(r"HF-09 +partly covered", console)
-    for word in ("k3d", "setup-kind", "pdb", "GitHub Actions", "docker-compose", "7.5 minutes", "24 hours", "race det"):
+    for word in ("k3d", "setup-kind", "pdb", "GitHub Actions", "compose-e2e", "7.5 minutes", "24 hours", "race det"):
         rows = re.findall(rf"<tr><td>[^<]*{word}.*?</tr>", page)
         assert rows, word
         for row in rows:

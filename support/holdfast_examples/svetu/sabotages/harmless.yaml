@@ -32,4 +32,4 @@
   profile: support/holdfast_examples/svetu/profiles/published.yaml
   steps:
     - patch: {kind: configmap, name: svetu-common, body: {data: {DOCUMENTED_ONLY: "true"}}}
-  restart: [Deployment/listings, Deployment/monolith]
+  restart: [Deployment/listings, Deployment/monolith, Deployment/listings-sync]
