@@ -35,6 +35,7 @@ from holdfast_examples.persys_cloud.binding.workloads import (
     bystanders,
     command_injection,
     container_repairs,
+    invalid_orders,
     job_output,
     ordering,
     retries,
@@ -72,7 +73,7 @@ from holdfast_examples.persys_cloud.tests.sample_states import (
     make_usage,
     pod,
 )
-from support.tests.controls.control import Control, Later, looked_at, thing
+from support.tests.controls.control import Control, Later, fake, looked_at, thing
 
 
 def _patch_target(module: ModuleType, name: str) -> str:
@@ -102,6 +103,11 @@ _HALF_SERVER_WORKLOAD = {"nodeId": "a", "resources": {"cpu_usage": 2, "memory_us
 def _skip_fault_wait(module: ModuleType) -> dict[str, Any]:
     """Return a patch that makes a module skip its wait for the end of the fault."""
     return {_patch_target(module, checks.start_limit_timer_after_fault.__name__): None}
+
+
+def _with_answer_fields(module: ModuleType) -> dict[str, Any]:
+    """Return the patch that gives a module a cloud whose responses have the example's fields."""
+    return {_patch_target(module, "cloud_of"): fake(own=fake(answer_fields=True))}
 
 
 def _port_outage(recovery_s: int) -> tuple[Any, float]:
@@ -200,7 +206,10 @@ CONTROLS: dict[str, Control] = {
     "workload that is started again": looked_at(
         _target(retries.read_start_attempts), [0, 1], [0], FinalAttemptCount(1)
     ),
-    "field with the mistake": thing(_validation_error("image"), _validation_error("name"), InvalidFields(["image"])),
+    "field with the mistake": replace(
+        thing(_validation_error("image"), _validation_error("name"), InvalidFields(["image"])),
+        beside=_with_answer_fields(invalid_orders),
+    ),
     "good orders beside faulty ones": thing(
         FloodResults(_FAST_ATTEMPTS, _FAST_ATTEMPTS, _FAST_ATTEMPTS),
         FloodResults(_FAST_ATTEMPTS, [make_attempt(0, took=0.5)], _FAST_ATTEMPTS),
@@ -304,7 +313,8 @@ CONTROLS: dict[str, Control] = {
     "refusals of orders": looked_at(
         _target(order_consistency.attempts_since_fault),
         [make_attempt(0, "fail", status=503, error='{"code": 1}')],
-        _FAST_ATTEMPTS,
+        [make_attempt(0, "fail", status=500, error='{"error": "Internal error"}')],
+        **_with_answer_fields(order_consistency),
     ),
     "success of each kind": looked_at(_target(performance.read_start_results), _load_result(21), _load_result(19)),
     "workloads a minute": looked_at(_target(performance.read_start_results), _load_result(21), _load_result(20)),
