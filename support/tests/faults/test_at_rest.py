@@ -51,6 +51,7 @@ class Store:
 def world_of(cluster: FakeCluster, *stores: Store) -> World:
     profile = fake(cluster=fake(namespace="shop"), entries=PARTS, entry=PARTS.get, namespace_of=lambda _: "shop")
     profile.why_no_faults_on = lambda _: ""
+    profile.main_entry_of = lambda name: name.removesuffix(" sentinel")
     parts = WorkloadReader(cluster.as_cluster(), profile)
     parts.pod_objects = lambda _: cluster.list("pods", "shop")
     parts.states = list
@@ -95,7 +96,9 @@ def test_a_cache_whose_configuration_never_stabilises_breaks_the_promise(
         fault_injection.injector(world_of(shop(), cache))
 
 
-@pytest.mark.parametrize(("target", "expected_error"), [("cache", Broken), ("database", Refusal)])
+@pytest.mark.parametrize(
+    ("target", "expected_error"), [("cache", Broken), ("cache sentinel", Broken), ("database", Refusal)]
+)
 def test_a_cache_that_never_stabilises_breaks_no_promise_of_the_database(
     target: str, expected_error: type[Exception]
 ) -> None:

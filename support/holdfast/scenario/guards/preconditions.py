@@ -147,7 +147,8 @@ def require_settled_components(world: World) -> None:
         try:
             world.eventually(component.unsettled, settled, timeout, reason)
         except Broken as error:
-            is_target = hits is None or any(component.name in hit.entries for hit in hits)
+            main_entry_of = world.installation.profile.main_entry_of  # a fault on a Sentinel targets its store
+            is_target = hits is None or any(component.name in map(main_entry_of, hit.entries) for hit in hits)
             if is_target and isinstance(component, Workload) and component.never_settles():
                 raise
             raise _unhealthy_system_error(reason, component.unsettled(Deadline(timeout))) from error

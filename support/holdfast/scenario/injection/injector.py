@@ -58,7 +58,7 @@ def injector(world: World) -> Injector:
     """Return the object that injects and reverts the scenario's faults, creating it on first use.
 
     The first call checks that the platform is healthy, and records its state. It raises Refusal if the scenario lacks
-    the tag @disruptive or no fault is safe now, and Broken if the platform's settings keep it from ever being stable.
+    the tag @disruptive or no fault is safe now, and Broken if its target's settings keep it from ever being stable.
     """
     with suppress(Unknown):  # raised if there is none yet
         return world.things.get(Injector)
