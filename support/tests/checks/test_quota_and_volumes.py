@@ -33,8 +33,8 @@ def seen_quota(**change: str | None) -> dict[str, Any]:
     return {"metadata": {"name": "q"}, "spec": {"hard": hard}, "status": {"hard": hard, "used": {"services": "10"}}}
 
 
-def budget_of(*quotas: dict[str, Any], limits: dict[str, Any] | None = None) -> quota.ResourceQuota:
-    return quota.ResourceQuota(quotas, [{"spec": {"limits": [limits or RANGE]}}], PROFILE)
+def budget_of(*quotas, limits=None, further=()):
+    return quota.ResourceQuota(quotas, [{"spec": {"limits": [limits or RANGE, *further]}}], PROFILE)
 
 
 IDLE = {"metadata": {"name": "idle"}, "spec": {"hard": {"pods": "0"}, "scopes": ["BestEffort"]}, "status": {}}
@@ -53,10 +53,18 @@ BUDGETS: list[tuple[Callable[[], quota.ResourceQuota], str]] = [
         lambda: budget_of(seen_quota(), limits={**RANGE, "default": {"cpu": "1", "memory": "128Mi"}}),
         "the default of a container has cpu 1 instead of 0.2",
     ),
-    (lambda: budget_of(seen_quota(), limits={**RANGE, "min": {"cpu": "1"}}), "a rule about min is not in the profile"),
-    (lambda: budget_of(seen_quota(), limits={**RANGE, "type": "Pod"}), "a rule for every Pod is not in the profile"),
+    (
+        lambda: budget_of(seen_quota(), further=[{"type": "Pod", "max": {"cpu": "300m"}}]),
+        "the max of a container has cpu 0.3 instead",
+    ),
     (lambda: budget_of({**seen_quota(), "status": {}}), "q is not in force"),
 ]
+
+
+def test_rules_that_a_profile_cannot_list_are_no_difference() -> None:
+    further = [{"type": "Pod", "max": {"cpu": "64"}}, {"type": "PersistentVolumeClaim", "max": {"storage": "1Ti"}}]
+    budget = budget_of(seen_quota(), limits={**RANGE, "min": {"cpu": "10m"}}, further=further)
+    assert not budget.differences()
 
 
 def test_a_matching_quota_is_accepted_in_any_notation() -> None:
@@ -107,7 +115,8 @@ def test_a_quota_that_is_not_enforced_is_reported(seen: quota.AdmissionAttempt, 
 def test_a_maximum_for_whole_pods_may_reject_a_pod_before_the_quota_does() -> None:
     demand, rejected = "needs more than the whole system may have", is_rejected_because(QUOTA_EXCEEDED)
     assert rejected.matches(newcomer(demand, refusal="forbidden: [maximum cpu usage per Pod is 8, but limit is 41]"))
-    assert not rejected.matches(newcomer(demand, refusal="forbidden: minimum cpu usage per Pod is 100m"))
+    for other in ("minimum cpu usage per Pod is 100m", "maximum cpu usage per Pod is 8.  No limit is specified"):
+        assert not rejected.matches(newcomer(demand, refusal=f"forbidden: {other}"))
 
 
 def test_leftovers_of_a_rejected_pod_are_reported() -> None:

@@ -8,7 +8,6 @@ import secrets
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from decimal import Decimal
-from itertools import chain
 from typing import ClassVar
 
 from holdfast.base.errors import Unknown
@@ -70,24 +69,23 @@ class ResourceQuota(Inspection):
     def container_limits(self, name: str) -> dict[str, Decimal]:
         """Return the LimitRanges' "max", "default" or "defaultRequest" for containers, by resource."""
         values: dict[str, Decimal] = {}
-        for item in self._container_items():
+        for item in self._limit_range_items("Container"):
             values.update(amounts(item.get(name)))
+        for item in self._limit_range_items("Pod"):  # no container can be larger than its pod
+            for resource, value in amounts(item.get(name)).items():
+                values[resource] = min(value, values.get(resource, value))
         return values
 
-    def _limit_range_items(self) -> list[Json]:
-        """Return the entries of `spec.limits` of all LimitRanges."""
-        return list(chain.from_iterable(body["spec"]["limits"] for body in self.ranges))
-
-    def _container_items(self) -> list[Json]:
-        """Return the LimitRange entries that apply to containers."""
-        return [item for item in self._limit_range_items() if item["type"] == "Container"]
+    def _limit_range_items(self, kind: str) -> list[Json]:
+        """Return the entries of all LimitRanges that have this type, such as "Container"."""
+        return [item for body in self.ranges for item in body["spec"]["limits"] if item["type"] == kind]
 
     def contradictions(self) -> list[str]:
         """Return a message for each container limit that two LimitRanges set differently. Both are enforced."""
         problems = []
         for name in ("max", "default", "defaultRequest"):
             values_by_resource: dict[str, set[Decimal]] = {}
-            for item in self._container_items():
+            for item in self._limit_range_items("Container"):
                 for resource, value in amounts(item.get(name)).items():
                     values_by_resource.setdefault(resource, set()).add(value)
             for resource, values in sorted(values_by_resource.items()):
@@ -95,18 +93,6 @@ class ResourceQuota(Inspection):
                     both = " and ".join(map(_format_amount, sorted(values)))
                     problems.append(f"the {name} of a container has {resource} {both} in different LimitRanges")
         return problems
-
-    def unexpected_rules(self) -> list[str]:
-        """Describe the LimitRange entries and scoped quotas that the profile does not list."""
-        items = self._limit_range_items()
-        expected_fields = {"type", "max", "default", "defaultRequest"}
-        rules = [f"a rule for every {item['type']}" for item in items if item["type"] != "Container"]
-        for quota in self.quotas:
-            if scopes := _scopes(quota):
-                rules.append(f"a scoped ResourceQuota for {' and '.join(scopes)}")
-        for item in items:
-            rules.extend(f"a rule about {name}" for name in sorted(set(item) - expected_fields) if item[name])
-        return rules
 
     def differences(self) -> Sequence[str]:
         """Return a message for each limit that is higher or lower than in the profile, or is not enforced."""
@@ -121,8 +107,9 @@ class ResourceQuota(Inspection):
         for name, values in rows.items():
             problems += _differences(f"the {name} of a container", self.container_limits(name), amounts(values))
         problems += self.contradictions()
-        problems += [f"{rule} is not in the profile" for rule in self.unexpected_rules()]
         for quota in self.quotas:
+            if scopes := _scopes(quota):
+                problems.append(f"a scoped ResourceQuota for {' and '.join(scopes)} is not in the profile")
             if _status_amounts(quota, "hard") != amounts(quota["spec"].get("hard")):
                 problems.append(f"{quota['metadata']['name']} is not in force: its status differs from its spec")
         return problems
@@ -201,7 +188,8 @@ class AdmissionAttempt(Forbidden):
             outcome = "admitted" if self.created else "refused"
             return [f"a program that {self.pod_request} was {outcome}: {self.refusal}"]
         # A LimitRange's maximum for a whole pod is checked before the quota, so no pod can reach the quota past it.
-        named = rule.lower() in self.refusal.lower() or re.search(r"maximum \w+ usage per Pod", self.refusal)
+        exceeds_pod_maximum = re.search(r"maximum \w+ usage per Pod is \S+, but", self.refusal)
+        named = rule.lower() in self.refusal.lower() or exceeds_pod_maximum
         return [] if named else [f'the refusal does not name the rule "{rule}": {self.refusal}']
 
 
