@@ -147,7 +147,9 @@ Feature: Deploying models
       And the operator deploys a model that only answers with errors
       Then application, database, gateway and cluster agree within 10 seconds which models run
 
-  Rule: A model in a provider's cloud is deployed without a cluster
+  Rule: A cloud model is deployed without a cluster
+
+    A cloud model is a provider's model: it runs in that provider's cloud.
 
     @journey @BS-261 @needs.redis @id.580
     Scenario: A provider's model is shown as running, and the gateway has its route

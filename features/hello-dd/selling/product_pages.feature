@@ -104,7 +104,7 @@ Feature: Product pages
   Rule: A customer waits only for the slower of the two services
 
     @HD-122 @disruptive @needs.node_agent @needs.destructive @id.620
-    Scenario: A page is late only once when the answers of both services are late
+    Scenario: The delays of two slow services do not add up
       Given a product is in stock
       And customers are looking at goods
       When the gateway gets the answers of the stock service 400 milliseconds late for up to 60 seconds

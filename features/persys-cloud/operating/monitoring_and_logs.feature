@@ -39,7 +39,7 @@ Feature: Monitoring and logs of the cloud
       Then no password and no other secret can be read in the logs
       And no answer contains a secret of the platform or of GitHub
 
-  Rule: Orders leave a trace in metrics and logs of any format
+  Rule: Orders leave a trace in metrics and logs
 
     @PC-801 @serial @id.520
     Scenario: Every part has metrics, and orders are counted

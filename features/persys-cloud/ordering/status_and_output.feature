@@ -45,7 +45,7 @@ Feature: Status and output of workloads
       And the jobs are shown as completed within 90 seconds
       And the status showed every change on the server within 10 seconds, and never too early
 
-  Rule: A platform that looks at its servers once a minute shows the truth after that minute
+  Rule: The status is right even if the platform looks at its servers only once a minute
 
     @PC-114 @slow @id.533
     Scenario: A running web server is shown as running

@@ -109,10 +109,10 @@ Feature: Self-healing workloads
       Then the web server runs exactly once within 10 seconds
       And the list of workloads shows that the first order cannot run within 90 seconds
 
-  Rule: A platform that repairs every two minutes brings a lost workload back after that time
+  Rule: A lost workload comes back even if the platform repairs only every two minutes
 
     @PC-501 @PC-503 @PC-506 @slow @id.538
-    Scenario Outline: A workload that was <stopped or deleted> is repaired in the next cycle, and no other
+    Scenario Outline: Only the workload that was <stopped or deleted> is repaired in the next cycle
       Given workloads are running on every server
       And this server runs a program with a similar name that the platform did not start
       When the web server is <stopped or deleted> on its server

@@ -97,6 +97,6 @@ Feature: Publishing and finding listings
   Rule: Many readers do not disturb each other
 
     @SV-206 @id.487
-    Scenario: Fifty simultaneous readers get the right listings, with a connection pool of any size
+    Scenario: Fifty simultaneous readers each get the listing that they asked for
       When 50 direct callers open five listings at the same moment
       Then everybody gets the right listing

@@ -53,8 +53,8 @@ Feature: Circuit breaker for the listings service
       And no pod of the monolith has restarted
 
     @failover @self-healing @SV-604 @SV-605 @disruptive @needs.destructive @id.484
-    Scenario: Without its database the listings service gets a pause of 30 seconds, which two successes end
-      After the two successes, it takes five failures again. A breaker that was still on trial would open after one.
+    Scenario: Five failures stop the calls for 30 seconds, and two successes restore normal service
+      The second outage shows that service is normal again: the monolith stops after five failures, and not after one.
 
       Given the circuit breaker of the monolith is set to stay open for 30 seconds
       When an invited customer publishes a listing
