@@ -1,6 +1,7 @@
 """Traffic runs as fast as its target can handle, and obeys rate limits."""
 
 import asyncio
+import heapq
 import math
 import os
 import socket
@@ -75,6 +76,47 @@ def test_during_a_fault_slow_errors_lower_the_rate_but_timeouts_do_not(latency, 
     for moment in range(50, 80):
         pace.record_response(PAGE, moment, moment + 0.002)
     assert pace.extra_factor == 5
+
+
+def longest_wait_after_losing_capacity(before, after):
+    """The highest latency at a server with one queue, whose capacity a fault lowers after four seconds."""
+    pace, events = RateController(50), [(0.0, "steady", 0.0), (0.0, "extra", 0.0), (4.0, "fault", 0.0)]
+    pace.set_max_rate(300, 0.0, dense=False)
+    free_at = last_extra = longest = extras = 0
+    while events[0][0] < 12:
+        now, event, planned = heapq.heappop(events)
+        if event == "fault":
+            pace.set_max_rate(300, now, dense=True)
+        elif planned:
+            extras -= event == "extra"
+            pace.record_response(("page", event == "extra"), planned, now)
+            longest = max(longest, now - planned)
+        else:
+            rate = 50 if event == "steady" else 50 * pace.extra_factor
+            heapq.heappush(events, (now + 1 / (rate or 20), event, 0.0))
+            if event == "extra":
+                if not (rate and pace.may_start_extra("page", 50, extras, now - last_extra)):
+                    continue
+                extras, last_extra = extras + 1, now
+            free_at = max(free_at, now) + 1 / (after if pace.dense else before)
+            heapq.heappush(events, (free_at, event, now or 1e-9))
+    return longest
+
+
+@pytest.mark.parametrize(("before", "after"), [(300, 60), (250, 55)])
+def test_extra_requests_build_no_long_queue_at_the_pod_that_survives(before, after):
+    """The latency counts towards the upper bound of a gap, which WB-103 limits to one second."""
+    assert longest_wait_after_losing_capacity(before, after) < 0.5
+
+
+def test_extra_requests_continue_while_others_hang_but_not_while_they_queue():
+    pace, _ = paces(lambda _: 0.002)
+    pace.set_max_rate(300, 6.0, dense=True)
+    assert pace.may_start_extra("page", 50, 100, 0.02)
+    pace.record_response(PAGE, 6.0, 6.3)
+    assert not pace.may_start_extra("page", 50, 100, 0.02)
+    pace.record_failure(PAGE, 6.0, 8.0)
+    assert pace.may_start_extra("page", 50, 100, 0.02)
 
 
 def test_an_error_without_a_fault_halves_the_peak_rate_but_not_the_steady_rate():

@@ -53,6 +53,7 @@ class RateController:
         self._changed_at = -inf  # attempts that were planned earlier ran at another rate
         self._best_latency: dict[Series, float] = {}
         self._latencies: dict[Series, list[float]] = defaultdict(list)
+        self._is_queueing = False  # whether the last attempt to end was a slow success
 
     @property
     def steady_factor(self) -> float:
@@ -119,10 +120,12 @@ class RateController:
         """Return whether a probe may send another optional request in addition to its planned `rate`.
 
         It may if few such requests are `in_flight`. During a fault, it also may once 12 ms have passed since the last,
-        so that hanging requests do not hide the end of the outage.
+        so that hanging requests do not hide the end of the outage. Slow successes show a queue instead of an outage:
+        more requests would lengthen it, and their latency would widen the bounds.
         """
         expected_in_flight = ceil(_HEADROOM * rate * self.extra_factor * self._best_latency.get((probe, True), 0.0))
-        return in_flight < max(_IN_FLIGHT, expected_in_flight) or (self.dense and seconds_since_last >= _HANGING_S)
+        may_hang = self.dense and not self._is_queueing and seconds_since_last >= _HANGING_S
+        return in_flight < max(_IN_FLIGHT, expected_in_flight) or may_hang
 
     def record_throttling(self, planned: float, now: float) -> None:
         """Lower the rate after HTTP 429 for the attempt that was scheduled at the time `planned`."""
@@ -151,6 +154,7 @@ class RateController:
         quick failure only counts as a latency sample. `series` is (probe name, whether it was an extra request).
         A conflict ends the extra requests for good, because writes can collide at any rate at which they overlap.
         """
+        self._is_queueing = False
         if is_conflict and self.extra_factor:
             self._ceiling = 1.0
         elif self.dense:
@@ -169,7 +173,11 @@ class RateController:
         _, is_extra = series
         if not is_extra:
             self._steady_latencies.append(now - planned)
+        self._is_queueing = self._is_slow_for_a_fault(series, now - planned)
         self._adjust_to_latency(series, planned, now)
+
+    def _is_slow_for_a_fault(self, series: Series, latency: float) -> bool:
+        return latency > _DENSE_OVERLOAD_RATIO * self._best_latency.get(series, inf) + _DENSE_NOISE_S
 
     def _adjust_to_latency(self, series: Series, planned: float, now: float) -> None:
         if planned < self._changed_at:
@@ -179,8 +187,7 @@ class RateController:
         if now - self._changed_at < _STAGE_S or sum(len(self._latencies[key]) for key in medians) < _STAGE_RESPONSES:
             return
         if self.dense:
-            comparisons = ((latency, self._best_latency.get(key, inf)) for key, latency in medians.items())
-            overloaded = any(latency > _DENSE_OVERLOAD_RATIO * best + _DENSE_NOISE_S for latency, best in comparisons)
+            overloaded = any(self._is_slow_for_a_fault(key, latency) for key, latency in medians.items())
             self._set_factor(_DOWN * self._factor if overloaded else min(self._proven, _UP * self._factor), now)
             return
         for (probe, extra), latency in medians.items():
