@@ -106,7 +106,7 @@ Feature: Product pages
     @HD-122 @disruptive @needs.node_agent @needs.destructive @id.620
     Scenario: The delays of two slow services do not add up
       Given a product is in stock
-      And customers are looking at goods
+      And customers are looking at goods as usual
       When the gateway gets the answers of the stock service 400 milliseconds late for up to 60 seconds
       And the gateway gets the answers of the price service 400 milliseconds late for up to 60 seconds
       And a customer opens the page of the product

@@ -120,6 +120,7 @@ def _start_probe(system: OnlineStore, probe: HttpProbe | WriteProbe, ledger: str
 ACTIVITIES: Mapping[str, tuple[Callable[[OnlineStore, float], Customers], float]] = {
     "buying": (_start_buying, 20.0),
     "looking at goods": (_start_viewing, 50.0),
+    "looking at goods as usual": (_start_viewing, 10.0),  # beside a page whose own response time is judged
     "looking up their orders": (_start_order_lookups, 50.0),
 }
 
