@@ -46,7 +46,6 @@ BUDGETS: list[tuple[Callable[[], quota.ResourceQuota], str]] = [
     (lambda: budget_of(seen_quota(), seen_quota(pods="25")), "the quota has pods 25 instead of 30"),
     (lambda: budget_of(seen_quota(), {**seen_quota(pods="5"), "metadata": {"name": "cap"}}), "ResourceQuota q and cap"),
     (lambda: budget_of(), "there is no ResourceQuota"),
-    (lambda: budget_of(seen_quota(), IDLE), "a scoped ResourceQuota for BestEffort is not in the profile"),
     (lambda: budget_of(IDLE), "there is no ResourceQuota"),
     (lambda: budget_of(seen_quota(), limits={"type": "Pod"}), "the max of a container has cpu nothing instead"),
     (
@@ -63,7 +62,8 @@ BUDGETS: list[tuple[Callable[[], quota.ResourceQuota], str]] = [
 
 def test_rules_that_a_profile_cannot_list_are_no_difference() -> None:
     further = [{"type": "Pod", "max": {"cpu": "64"}}, {"type": "PersistentVolumeClaim", "max": {"storage": "1Ti"}}]
-    budget = budget_of(seen_quota(), limits={**RANGE, "min": {"cpu": "10m"}}, further=further)
+    scoped = {**IDLE, "status": {"hard": IDLE["spec"]["hard"]}}
+    budget = budget_of(seen_quota(), scoped, limits={**RANGE, "min": {"cpu": "10m"}}, further=further)
     assert not budget.differences()
 
 

@@ -108,8 +108,6 @@ class ResourceQuota(Inspection):
             problems += _differences(f"the {name} of a container", self.container_limits(name), amounts(values))
         problems += self.contradictions()
         for quota in self.quotas:
-            if scopes := _scopes(quota):
-                problems.append(f"a scoped ResourceQuota for {' and '.join(scopes)} is not in the profile")
             if _status_amounts(quota, "hard") != amounts(quota["spec"].get("hard")):
                 problems.append(f"{quota['metadata']['name']} is not in force: its status differs from its spec")
         return problems
