@@ -44,7 +44,7 @@ class CommandOutcome:
     seconds: float
 
     @property
-    def trouble(self) -> str:
+    def problem(self) -> str:
         """The failed steps and the last lines of the output, which in full would be too long for a CI log."""
         failed_steps = re.findall(
             r"^.* \.\.\. (?:failed|error|hook_error) in .*(?:\n.+){0,12}", self.text, re.MULTILINE
