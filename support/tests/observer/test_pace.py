@@ -95,7 +95,7 @@ def longest_wait_after_losing_capacity(before, after):
             rate = 50 if event == "steady" else 50 * pace.extra_factor
             heapq.heappush(events, (now + 1 / (rate or 20), event, 0.0))
             if event == "extra":
-                if not (rate and pace.may_start_extra("page", 50, extras, now - last_extra)):
+                if not (rate and pace.may_start_extra("page", 50, extras, now - last_extra, now)):
                     continue
                 extras, last_extra = extras + 1, now
             free_at = max(free_at, now) + 1 / (after if pace.dense else before)
@@ -112,11 +112,27 @@ def test_extra_requests_build_no_long_queue_at_the_pod_that_survives(before, aft
 def test_extra_requests_continue_while_others_hang_but_not_while_they_queue():
     pace, _ = paces(lambda _: 0.002)
     pace.set_max_rate(300, 6.0, dense=True)
-    assert pace.may_start_extra("page", 50, 100, 0.02)
+    assert pace.may_start_extra("page", 50, 100, 0.02, 6.0)
     pace.record_response(PAGE, 6.0, 6.3)
-    assert not pace.may_start_extra("page", 50, 100, 0.02)
-    pace.record_failure(PAGE, 6.0, 8.0)
-    assert pace.may_start_extra("page", 50, 100, 0.02)
+    assert not pace.may_start_extra("page", 50, 100, 0.02, 6.4)
+    pace.record_failure(PAGE, 6.0, 6.4)
+    assert pace.may_start_extra("page", 50, 100, 0.02, 6.4)
+
+
+def test_one_slow_response_does_not_hide_the_end_of_a_hang():
+    pace, _ = paces(lambda _: 0.002)
+    pace.set_max_rate(300, 6.0, dense=True)
+    pace.record_response(PAGE, 6.0, 6.04)
+    assert pace.may_start_extra("page", 50, 100, 0.02, 6.1)
+
+
+def test_a_queue_is_seen_for_each_probe_alone():
+    pace, _ = paces(lambda _: 0.002)
+    pace.set_max_rate(300, 6.0, dense=True)
+    pace.record_response(PAGE, 6.0, 6.3)
+    pace.record_response(("other", False), 6.3, 6.302)
+    assert not pace.may_start_extra("page", 50, 100, 0.02, 6.31)
+    assert pace.may_start_extra("other", 50, 100, 0.02, 6.31)
 
 
 def test_an_error_without_a_fault_halves_the_peak_rate_but_not_the_steady_rate():

@@ -53,7 +53,7 @@ class RateController:
         self._changed_at = -inf  # attempts that were planned earlier ran at another rate
         self._best_latency: dict[Series, float] = {}
         self._latencies: dict[Series, list[float]] = defaultdict(list)
-        self._is_queueing = False  # whether the last attempt to end was a slow success
+        self._queueing_until: dict[str, float] = {}  # by probe, if its last attempt to end was a slow success
 
     @property
     def steady_factor(self) -> float:
@@ -116,7 +116,7 @@ class RateController:
             self.concurrency = ramp.concurrency
         self.set_max_rate(self._requested, now, dense=self.dense)
 
-    def may_start_extra(self, probe: str, rate: float, in_flight: int, seconds_since_last: float) -> bool:
+    def may_start_extra(self, probe: str, rate: float, in_flight: int, seconds_since_last: float, now: float) -> bool:
         """Return whether a probe may send another optional request in addition to its planned `rate`.
 
         It may if few such requests are `in_flight`. During a fault, it also may once 12 ms have passed since the last,
@@ -124,7 +124,8 @@ class RateController:
         more requests would lengthen it, and their latency would widen the bounds.
         """
         expected_in_flight = ceil(_HEADROOM * rate * self.extra_factor * self._best_latency.get((probe, True), 0.0))
-        may_hang = self.dense and not self._is_queueing and seconds_since_last >= _HANGING_S
+        is_queueing = now < self._queueing_until.get(probe, -inf)
+        may_hang = self.dense and not is_queueing and seconds_since_last >= _HANGING_S
         return in_flight < max(_IN_FLIGHT, expected_in_flight) or may_hang
 
     def record_throttling(self, planned: float, now: float) -> None:
@@ -154,7 +155,7 @@ class RateController:
         quick failure only counts as a latency sample. `series` is (probe name, whether it was an extra request).
         A conflict ends the extra requests for good, because writes can collide at any rate at which they overlap.
         """
-        self._is_queueing = False
+        self._queueing_until.pop(series[0], None)
         if is_conflict and self.extra_factor:
             self._ceiling = 1.0
         elif self.dense:
@@ -170,10 +171,11 @@ class RateController:
         `series` is (probe name, whether it was an extra request). Latency counts from the scheduled time `planned`, so
         an observer that falls behind also lowers the rate.
         """
-        _, is_extra = series
+        (probe, is_extra), latency = series, now - planned
         if not is_extra:
-            self._steady_latencies.append(now - planned)
-        self._is_queueing = self._is_slow_for_a_fault(series, now - planned)
+            self._steady_latencies.append(latency)
+        # A queue responds again within its latency. If no response comes by then, the requests hang.
+        self._queueing_until[probe] = now + latency if self._is_slow_for_a_fault(series, latency) else -inf
         self._adjust_to_latency(series, planned, now)
 
     def _is_slow_for_a_fault(self, series: Series, latency: float) -> bool:

@@ -341,7 +341,9 @@ class AgentRun:
                 else 0
             )
             quiet = 0.0 if self._armed else planned - last  # only an outage is worth more attempts that hang
-            if rate and self._pace.may_start_extra(probe.name, self._planned_rates[probe.name], len(in_flight), quiet):
+            if rate and self._pace.may_start_extra(
+                probe.name, self._planned_rates[probe.name], len(in_flight), quiet, planned
+            ):
                 last = planned
                 in_flight.add(task := self._start_attempt(probe, planned, extra=True))
                 task.add_done_callback(in_flight.discard)
