@@ -23,7 +23,8 @@ def test_the_stores_own_checkers_decide_the_verdict(run, tmp_path, settings, cod
         yaml.safe_dump(profile | {"observer": {"image": "localhost/holdfast/observer:1"}})
     )
     env = {"HOLDFAST_PLATFORM": "existing", "HOLDFAST_PROFILE": str(file), "PYTHONPATH": str(TOYS)}
-    ran = run(HOLDFAST, "test", "--name", "multi-primary database crashes", "--name", "primary database hangs", env=env)
+    names = ("--name", "multi-primary database crashes", "--name", "the primary database hangs")
+    ran = run(HOLDFAST, "test", *names, env=env)
     assert ran.code == code, ran.problem
     assert words in ran.text
     assert "it has no primary" in ran.text
