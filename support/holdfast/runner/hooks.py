@@ -8,7 +8,7 @@ from typing import Any
 
 from holdfast.base.errors import Refusal
 from holdfast.kube.errors import api_errors_as_refusals
-from holdfast.language import context_state, step_faults
+from holdfast.language import context_state, step_faults, vocabulary
 from holdfast.runner.feature_targets import target_of_feature
 from holdfast.runner.handover import hand_over_from_default_runner
 from holdfast.runner.tags import is_requested_wip
@@ -69,6 +69,8 @@ def before_scenario(context: Any, scenario: Any) -> None:
     if reason:
         scenario.skip(reason)
         return
+    if tags & step_faults.FAULT_TAGS:
+        vocabulary.import_step_logic()  # no import may delay a measurement, or fail when a fault must be reverted
     world = lifecycle.begin_scenario(suite, tags, target.entry)
     context_state.store(context, "world", world)
     context.holdfast_around_step = partial(planned_steps.run_step, world, scenario)

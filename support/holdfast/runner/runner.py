@@ -38,7 +38,7 @@ from holdfast.report.console import RunnerNameFilter, escape_unencodable_output
 from holdfast.report.feature_text import protect_features
 from holdfast.report.labels import separate_duplicates
 from holdfast.runner.feature_targets import expand_for_targets, may_run, target_of_feature
-from holdfast.runner.order import disruption_level_of, injects_faults, selected_scenarios
+from holdfast.runner.order import disruption_level_of, selected_scenarios
 from holdfast.runner.reporters import replace_reporters
 from holdfast.runner.rerun import deselect_finished
 from holdfast.runner.scenario_checks import (
@@ -277,7 +277,7 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
             self.features = self.hooks["before_features"](self.features, self.config)
         self._deselect_other_systems()
         if not self._lists_steps:
-            protect_features(self.features)
+            protect_features(filter(self._may_be_shown, self.features))
         deselect_finished(self.features, self.config)
         if self.config.dry_run:
             return self._dry_run()
@@ -288,10 +288,6 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
         if self.uses_holdfast:
             self._reject_undefined_steps()
         replace_reporters(self.config)
-        if any(map(injects_faults, self._selected_scenarios())):
-            from holdfast.language import vocabulary
-
-            vocabulary.import_step_logic()  # no import may delay a measurement, or fail when a fault must be reverted
         self._loading.close()
         try:
             return self.run_all()
@@ -351,6 +347,11 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
         if self._has_default_paths and len(self._selected_scenarios(others)) < len(self._selected_scenarios()):
             for feature in others:
                 feature.mark_skipped()
+
+    def _may_be_shown(self, feature: Any) -> bool:
+        """Return False for a shipped feature of another system that the run leaves out entirely."""
+        is_other = target_of_feature(feature).skip_reason and not is_user_feature(feature.filename)
+        return not is_other or bool(self.config.show_skipped or self._selected_scenarios([feature]))
 
     def _dry_run(self) -> bool:
         """Do a dry run, and return whether it failed.
