@@ -339,19 +339,16 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
 
     def _deselect_other_systems(self) -> None:
         """Keep the shipped features of systems that are not under test out of the report, unless a path names them."""
-        others = [
-            feature
-            for feature in self.features
-            if target_of_feature(feature).skip_reason and not is_user_feature(feature.filename)
-        ]
+        others = list(filter(_is_of_another_system, self.features))
         if self._has_default_paths and len(self._selected_scenarios(others)) < len(self._selected_scenarios()):
             for feature in others:
                 feature.mark_skipped()
 
     def _may_be_shown(self, feature: Any) -> bool:
-        """Return False for a shipped feature of another system that the run leaves out entirely."""
-        is_other = target_of_feature(feature).skip_reason and not is_user_feature(feature.filename)
-        return not is_other or bool(self.config.show_skipped or self._selected_scenarios([feature]))
+        """Return whether a feature's text can reach the console or the report."""
+        if not _is_of_another_system(feature):
+            return True
+        return bool(self.config.show_skipped or self._selected_scenarios([feature]))
 
     def _dry_run(self) -> bool:
         """Do a dry run, and return whether it failed.
@@ -452,6 +449,11 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
 
 def _selected_profiles() -> dict[str, Profile]:
     return {name: load_profile(name) for name in profile_names()}
+
+
+def _is_of_another_system(feature: Any) -> bool:
+    """Return whether a feature is a shipped one for a system that is not under test."""
+    return bool(target_of_feature(feature).skip_reason) and not is_user_feature(feature.filename)
 
 
 def _is_enabled(scenario: Any) -> bool:
