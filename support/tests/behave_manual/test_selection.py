@@ -2,12 +2,14 @@
 
 import json
 from itertools import combinations
+from pathlib import Path
 
 import pytest
 from behave.tag_expression import make_tag_expression
 
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.feature_files import read
+from holdfast.base.paths import shipped_dir
 from holdfast.runner.reading import allure_plan, selection
 from support.tests.behave_manual.conftest import FEATURE
 
@@ -71,3 +73,17 @@ def test_a_damaged_plan_does_not_run_everything(tmp_path, text):
     (tmp_path / "plan.json").write_text(text)
     with pytest.raises(Refusal, match=r"plan\.json"):
         allure_plan.read_plan(tmp_path / "plan.json")
+
+
+@pytest.mark.parametrize(
+    ("option", "all_files"), [("--no-skipped", False), ("--show-skipped", True), ("--dry-run", True)]
+)
+def test_a_run_loads_only_the_shipped_files_that_its_tags_may_select(option, all_files):
+    shipped = shipped_dir() / "features/web"
+    files = {file for file, _ in selection.named_features([option, "--tags=@WB-103", "features", str(shipped)])}
+    with_the_tag = {file for file in shipped.glob("*.feature") if "@WB-103" in file.read_text()}
+    assert with_the_tag
+    assert files == {
+        Path("features/till.feature").absolute(),
+        *(shipped.glob("*.feature") if all_files else with_the_tag),
+    }

@@ -16,7 +16,7 @@ from behave.tag_expression.parser import TagExpressionError
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.feature_files import UnreadableFeature, features_of, read_cached, read_unicode_text
 from holdfast.base.feature_settings import use_language
-from holdfast.base.paths import workspace_dir
+from holdfast.base.paths import is_user_feature, workspace_dir
 from holdfast.runner import workspace
 from holdfast.runner.tags import expand_tag_aliases, tag_names_in_expressions, tags_in, validate_tags
 lazy from holdfast.runner.reading import allure_plan, behave_settings, mistakes, names, tag_syntax, unrequested_faults
@@ -117,7 +117,7 @@ def locations(config: Any, write: Callable[[str], object]) -> list[Any]:
     """Return the feature locations to run. Raise Refusal for an invalid file, unless the tags cannot select it.
 
     Locations in one file are kept together. Otherwise behave would run the file twice, and the later result would hide
-    the earlier one.
+    the earlier one. To start sooner, a run leaves out the shipped files of which it would run and show nothing.
     """
     by_file: dict[Path, list[Any]] = {}
     for location in _collect_locations(config.paths):
@@ -136,8 +136,10 @@ def locations(config: Any, write: Callable[[str], object]) -> list[Any]:
                 raise Refusal(str(error), remedy, ExitCode.USAGE) from error
             write(f"{error} The file is left out, because it has none of the selected tags.\n")
             continue
-        selected += file_locations
-        if feature and may_be_selected(file, config):
+        is_selectable = may_be_selected(file, config)
+        if is_selectable or is_user_feature(file) or config.show_skipped or config.dry_run:
+            selected += file_locations
+        if feature and is_selectable:
             features.append(feature)
     mistakes.raise_if_any(mistakes.find_structure_errors(features))
     return selected
