@@ -16,8 +16,8 @@ CHECKS = {
     "single": "7 4",
     "announce": "11",
     "redis-cluster": "8",
-    "pgbouncer": "15",
-    "repmgr": "1[123]",
+    "pgbouncer": "16",
+    "repmgr": "1[234]",
     "gateway": "10",
 }
 # Two servers share a node and their volumes are local: the first evicted one stays Pending, and uses up the budget.
