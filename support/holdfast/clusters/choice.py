@@ -94,22 +94,27 @@ def choose_and_export(announce: Callable[[str], object]) -> ClusterChoice:
 def choose_profiles(choice: ClusterChoice) -> Mapping[str, Profile]:
     """Return the profiles to test by name, and make child processes use the same ones.
 
-    If the user has named none, use those of the example systems in the cluster. Only holdfast's own cluster falls back
-    to the default example. Raises Refusal if that leaves no profile, or if the cluster does not respond.
+    Raises Refusal if there is none, or if the cluster does not respond.
     """
-    if choice.profiles:
-        return choice.profiles
-    names = _deployed_examples(choice)
-    if not names and choice.platform.name == EXISTING:
+    profiles = find_profiles(choice)
+    if not profiles:
         raise Refusal(
             f"There is no profile that says what to test in the context {choice.context or 'in-cluster'}.",
             "Draft one with `holdfast init --namespace NAME`, or name one with --profile or HOLDFAST_PROFILE. "
             "To try the examples instead, set HOLDFAST_PLATFORM=auto.",
             ExitCode.USAGE,
         )
-    names = names or [DEFAULT_PROFILE]
-    os.environ["HOLDFAST_PROFILE"] = ",".join(names)
-    return {name: load_profile(name) for name in names}
+    if not choice.profiles:
+        os.environ["HOLDFAST_PROFILE"] = ",".join(profiles)
+    return profiles
+
+
+def find_profiles(choice: ClusterChoice) -> Mapping[str, Profile]:
+    """Return the named or deployed profiles. Only holdfast's own cluster falls back to the default example."""
+    profiles = named_or_deployed_profiles(choice)
+    if profiles or choice.platform.name == EXISTING:
+        return profiles
+    return {DEFAULT_PROFILE: load_profile(DEFAULT_PROFILE)}
 
 
 def named_or_deployed_profiles(choice: ClusterChoice) -> Mapping[str, Profile]:

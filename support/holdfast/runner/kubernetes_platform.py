@@ -13,20 +13,19 @@ from functools import partial
 from itertools import chain
 from urllib.parse import urlsplit
 
-from holdfast.base.errors import ExitCode, Refusal, Unknown
+from holdfast.base.errors import Unknown
 from holdfast.base.explanation import Explanation
 from holdfast.base.limits import Limits
 from holdfast.base.progress import ProgressReporter
 from holdfast.base.settings import RunSettings
-from holdfast.clusters import lab, load_generator
+from holdfast.clusters import load_generator
 from holdfast.clusters.base import ClusterProvider, NodeFaults
 from holdfast.clusters.choice import ClusterChoice
-from holdfast.clusters.existing import EXISTING
 from holdfast.facts.attach import Attachment
 from holdfast.facts.folders import is_watch_run
 from holdfast.facts.stored_secrets import OutputMasker, log_masker, mask_stored_credentials, read_secrets
 from holdfast.faults.stop import StopMonitor
-from holdfast.kube import ApiError, Cluster, Forbidden, NotFound
+from holdfast.kube import ApiError, Cluster, NotFound
 from holdfast.kube.execution import ExecResult
 from holdfast.kube.locality import Resolve, is_in_cluster
 from holdfast.kube.lookups import stored_certificates
@@ -47,6 +46,7 @@ from holdfast.profiles.live import complete_from_cluster
 from holdfast.report.diagnostics import collect_diagnostics
 from holdfast.runner import rbac
 from holdfast.runner.cluster_setup import install_observer, open_fault_session, resolve_pod_source
+from holdfast.runner.namespaces import require_testable_namespace
 from holdfast.runner.needs import NeedsChecker
 from holdfast.runner.run_hooks import hooks_for
 from holdfast.runner.tags import needs as needs_among
@@ -297,30 +297,3 @@ class KubernetesPlatform(Platform):
 
     def end_run(self) -> None:
         presence.end()
-
-
-def require_testable_namespace(cluster: Cluster, profile: Profile, platform: ClusterProvider) -> None:
-    """Raise Refusal if a namespace of the profile is missing, cannot be read, or is `default` or `kube-*`."""
-    for namespace in profile.namespaces:
-        _require_testable(cluster, profile, platform, namespace)
-
-
-def _require_testable(cluster: Cluster, profile: Profile, platform: ClusterProvider, namespace: str) -> None:
-    if namespace == "default" or namespace.startswith("kube-"):
-        problem = f'holdfast does not run tests in the namespace "{namespace}".'
-        raise Refusal(problem, "Deploy the system in a namespace of its own.", ExitCode.UNSAFE_TARGET)
-    try:
-        cluster.get("namespaces", namespace)
-    except NotFound as error:
-        problem = f'The cluster "{cluster.context}" does not run {profile.title} (namespace "{namespace}").'
-        key = "cluster.namespace" if namespace == profile.cluster.namespace else f"namespace: {namespace}"
-        general_remedy = (
-            f"It has no such namespace: check `{key}` in the profile. "
-            "Choose another cluster with HOLDFAST_CONTEXT, or holdfast's own with HOLDFAST_PLATFORM=auto."
-        )
-        command = "" if platform.name == EXISTING else lab.installed().up_command(namespace)
-        remedy = f"Run `{command}`." if command else general_remedy
-        raise Refusal(problem, remedy, ExitCode.NO_PLATFORM) from error
-    except Forbidden as error:
-        problem = f'The context "{cluster.context}" may not read the namespace "{namespace}" ({error.reason}).'
-        raise Refusal(problem, "Use an account with that permission.", ExitCode.MISSING_RIGHT) from error

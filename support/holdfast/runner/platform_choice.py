@@ -17,6 +17,7 @@ from holdfast.profiles import Profile, load_profile, profile_names
 from holdfast.profiles.examples import wants_compose
 from holdfast.profiles.values import COMPOSE, KUBERNETES, REMOTE
 from holdfast.runner.run_hooks import RunHooks, RunRequest, hooks_for
+lazy from holdfast.runner import namespaces
 
 # They are imported on use, because their clients are slow to import.
 _CLASSES = {
@@ -65,6 +66,10 @@ class PlatformChoice:
         """Raise Refusal if the platform does not respond."""
         self.connect()
 
+    def require_access(self) -> None:
+        """Raise Refusal if the platform does not respond, or the account may not read any system under test."""
+        self.require_response()
+
     def prepared(self, request: RunRequest, steps: ProgressReporter) -> AbstractContextManager[None]:
         """Keep the platform ready for `holdfast test` during the block. Raises Refusal if that is not possible."""
         del request, steps
@@ -108,6 +113,10 @@ class KubernetesChoice(PlatformChoice):
 
     def require_response(self) -> None:
         self._cluster.connect()
+
+    def require_access(self) -> None:
+        cluster = self._cluster.connect()
+        namespaces.require_any_readable(cluster, choice.find_profiles(self._cluster).values())
 
     def prepared(self, request: RunRequest, steps: ProgressReporter) -> AbstractContextManager[None]:
         return self.hooks.prepared(self._cluster, request, steps)

@@ -242,7 +242,7 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
             if not self.config.dry_run:
                 selection.validate_config(self.config, shipped=False)
                 require_writable_results_dir()
-                platform_choice.choose_and_export(lambda line: sys.stdout.write(f"{line}\n")).require_response()
+                platform_choice.choose_and_export(lambda line: sys.stdout.write(f"{line}\n")).require_access()
             selection.validate_config(self.config)
         if (self.uses_holdfast or self._writes_report) and not self.config.dry_run:
             self._allure_folders = [folder.absolute() for folder in formatter_setup.allure_folders(self.config)]

@@ -39,7 +39,7 @@ from holdfast.report.scenario_ids import bare_name_of
 from holdfast.runner import on_request, rbac
 from holdfast.runner.cluster_setup import create_guards
 from holdfast.runner.feature_targets import FeatureTarget, targets_of_file
-from holdfast.runner.kubernetes_platform import require_testable_namespace
+from holdfast.runner.namespaces import require_testable_namespace
 from holdfast.runner.needs import NeedsChecker, effective_needs, why_subject_is_protected
 from holdfast.runner.tags import Tag, needs, promise_ids, why_disabled
 from holdfast.scenario.platform.services import ServiceReader
