@@ -16,6 +16,7 @@ from holdfast.scenario.incident import Incident
 from holdfast.scenario.platform.workloads import Pod, Workload, have_all_pods_ready
 from holdfast.scenario.world import World
 lazy from holdfast.base.matchers import ComplaintMatcher, without_complaints
+lazy from holdfast.checks import write_recovery
 lazy from holdfast.checks.lost_pods import lost_pods
 lazy from holdfast.checks.workloads import hung_pod, liveness, replacement
 lazy from holdfast.facts.inferences import attach_inference
@@ -59,7 +60,7 @@ def _assert_target_recovered(world: World, name: str, limit: float) -> None:
 
 
 def _assert_store_recovered(world: World, store: BaseStore, limit: float) -> None:
-    """Raise Broken unless all members of the store have rejoined within `limit` seconds.
+    """Raise Broken unless all members of the store have rejoined within `limit` seconds, and test writes succeed.
 
     In the generic features, its pods must also be ready by then, because no Service routes to them before that.
     """
@@ -75,9 +76,10 @@ def _assert_store_recovered(world: World, store: BaseStore, limit: float) -> Non
     elif system.subject:
         recovery_tracker.wait_if_overdue(partial(store.await_rejoin, world), limit)
     store.require_all_rejoined(world, limit)
+    reason = f"{the(store.name, 'The')} is not healthy again within {limit:g} s"
     if system.subject:
-        reason = f"{the(store.name, 'The')} is not healthy again within {limit:g} s"
         world.eventually(lambda _: [system.parts.state(store.name)], have_all_pods_ready(), deadline.left(), reason)
+    write_recovery.assert_writes_succeed(world, store.name, deadline.left(), reason)
     if elapsed > limit:
         statement = f"{the(store.name, 'The')} was healthy again within {limit:g} s"
         attach_inference(statement, f"its state at the first check, {elapsed:.0f} s after the fault")

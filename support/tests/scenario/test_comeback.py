@@ -41,10 +41,12 @@ class Run:
     def __init__(self, away: Callable[[], float]) -> None:
         self.journal, self._downtime_s, self._next_seq, self.clock = Journal(), away, 0, fake(uncertainty=0.0)
         self.journal.rates, self.marks = {DIRECT: RATE}, self.journal.marks
+        self.relapse = (inf, inf)  # the seconds after the fault between which writes fail again
 
     def read(self) -> Journal:
         while not self.journal.ended and (at := self._next_seq / RATE) < SYSTEM_CLOCK.now():
-            result = ("fail", "refused") if FAULT <= at < FAULT + self._downtime_s() else ("ok", "", 0, NAMES[0], "1")
+            fails = 0 <= at - FAULT < self._downtime_s() or self.relapse[0] <= at - FAULT < self.relapse[1]
+            result = ("fail", "refused") if fails else ("ok", "", 0, NAMES[0], "1")
             attempt = Attempt(DIRECT, self._next_seq, at, at, at + 0.01, *result, checksum=str(self._next_seq))
             self.journal._attempts[DIRECT, self._next_seq] = attempt
             self._next_seq += 1
@@ -91,7 +93,7 @@ class Story(Members):
         self.world: Any = build_world(Recording(), self, written(folder, ORDERS))
         self.world.suite.limits, self.world.installation.subject = Limits(), STORE
         self.world.installation.has_passive_health_check = True
-        self.world.traffic = Writers(Run(lambda: self.away), "ledger", DIRECT)  # type: ignore[arg-type]
+        self.world.traffic = Writers(Run(lambda: self.away), "ledger", DIRECT, members=self.world.the(PostgresStore))
 
     def _sleep(self, seconds: float) -> None:
         self.time += max(seconds, 0.5 if self.time < 40 else 2.0)  # fewer polls make a long wait cheap
@@ -147,6 +149,27 @@ def green(story: Story) -> float:
     story.complete()
     assert story.data() == []
     return story.time
+
+
+def returning_member_breaks_writes(story: Story, until: float) -> None:
+    """Writes resume after 4 s. The lost member is back after 40 s, and a second later they fail again."""
+    story.missing = lambda at: 0 < at < 40
+    story.world.traffic.run.relapse = (41, until)
+    story.inject()
+    story.writes_again()
+
+
+def test_a_store_is_not_healthy_if_a_returning_member_breaks_the_writes(story: Story) -> None:
+    returning_member_breaks_writes(story, until=inf)
+    with raises_explained(Broken, headline="not healthy again within 120 s", observation="have failed.*refused"):
+        story.complete()
+    assert story.time <= 120 + 10
+
+
+def test_a_store_is_healthy_once_the_writes_have_recovered_again(story: Story) -> None:
+    returning_member_breaks_writes(story, until=50)
+    story.complete()
+    assert 50 + 5 <= story.time <= 50 + 8
 
 
 def test_health_checks_during_a_step_count_towards_the_stable_period(story: Story) -> None:

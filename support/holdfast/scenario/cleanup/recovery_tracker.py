@@ -139,6 +139,11 @@ class RecoveryTracker:
         pause_s = min(_MAX_POLL_INTERVAL_S, _PAUSE_FACTOR * (self._last_check_at - started_at))
         self._next_check_at = self._last_check_at + max(_MIN_POLL_INTERVAL_S, pause_s)
 
+    @property
+    def healthy_for_s(self) -> float:
+        """For how long every health check has passed. It is 0 without a recent one."""
+        return max(0.0, SYSTEM_CLOCK.now() - self._valid_healthy_since())
+
     def stays_healthy(self, read_health: HealthReader, seconds: float) -> bool:
         """Return whether the system stays healthy for this long, counting the health checks made during steps.
 
@@ -164,6 +169,9 @@ class RecoveryTracker:
 
         It is infinite if the last check failed or is too old, or if holdfast has changed the cluster since the fault.
         """
-        healthy_since, self._healthy_since = self._healthy_since, inf
+        healthy_since, self._healthy_since = self._valid_healthy_since(), inf
+        return healthy_since
+
+    def _valid_healthy_since(self) -> float:
         is_recent = SYSTEM_CLOCK.now() - self._last_check_at <= _STALE_AFTER_S
-        return healthy_since if is_recent and self._is_undisturbed() else inf
+        return self._healthy_since if is_recent and self._is_undisturbed() else inf

@@ -10,6 +10,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass, field
 
+from holdfast.scenario.traffic import Traffic
 from holdfast.scenario.world import TrafficState, World
 
 CUSTOMERS = "customers"  # the name of the website's stream; a store's stream is named by its noun
@@ -56,3 +57,10 @@ def others(world: World, *, only_running: bool = True) -> list[str]:
         if state.traffic and not (only_running and state.traffic.running_probes.stopped):
             names.append(name)
     return names
+
+
+def running(world: World) -> list[Traffic]:
+    """Return the traffic of every stream that has not been stopped, whether it is selected or not."""
+    streams = world.things.find(_Streams)
+    waiting = [state.traffic for state in streams.waiting.values()] if streams else []
+    return [traffic for traffic in (world.find_traffic(), *waiting) if traffic and not traffic.running_probes.stopped]
