@@ -80,7 +80,7 @@ def there_was_one_at_most(context: Context, role: str) -> None:
 
 @then("the {part:Complete} is healthy again within {limit:Duration}")
 def part_is_healthy_again(context: Context, part: str, limit: Duration) -> None:
-    """All of the part's pods are there and work, including those that the failure hit. A store accepts writes."""
+    """All of the part's pods are there and work, also those that the failure hit. Running test writes succeed."""
     full_recovery.assert_fully_recovered(context.world, part, limit)
 
 

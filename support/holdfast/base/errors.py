@@ -92,6 +92,10 @@ class Broken(ExplainedError, AssertionError):
         return full if is_cut(str(self), full) else ""
 
 
+class Relapse(Broken):
+    """Requests fail again after a step has seen them recover. That breaks the promise about the downtime."""
+
+
 class Unknown(ExplainedError):
     """The result is inconclusive: behave says "error" and the report "broken". It never counts as a pass."""
 

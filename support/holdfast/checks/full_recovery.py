@@ -62,7 +62,8 @@ def _assert_target_recovered(world: World, name: str, limit: float) -> None:
 def _assert_store_recovered(world: World, store: BaseStore, limit: float) -> None:
     """Raise Broken unless all members of the store have rejoined within `limit` seconds, and test writes succeed.
 
-    In the generic features, its pods must also be ready by then, because no Service routes to them before that.
+    In the generic features and under test writes, its pods must also be ready by then, because no Service routes to
+    them before that.
     """
     system = world.installation
     incident = world.find_incident(Incident)
@@ -77,9 +78,13 @@ def _assert_store_recovered(world: World, store: BaseStore, limit: float) -> Non
         recovery_tracker.wait_if_overdue(partial(store.await_rejoin, world), limit)
     store.require_all_rejoined(world, limit)
     reason = f"{the(store.name, 'The')} is not healthy again within {limit:g} s"
-    if system.subject:
+    writers = write_recovery.find_writers(world, store.name)
+    if writers and not system.subject:  # the fault may have ended only during the wait for the members
+        deadline = Deadline(max(_LAST_CHECK_S, limit - _seconds_since_last_fault(world)))
+    if writers or system.subject:
         world.eventually(lambda _: [system.parts.state(store.name)], have_all_pods_ready(), deadline.left(), reason)
-    write_recovery.assert_writes_succeed(world, store.name, deadline.left(), reason)
+    if writers:
+        write_recovery.assert_writes_succeed(world, writers, deadline.left(), reason)
     if elapsed > limit:
         statement = f"{the(store.name, 'The')} was healthy again within {limit:g} s"
         attach_inference(statement, f"its state at the first check, {elapsed:.0f} s after the fault")

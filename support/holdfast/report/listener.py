@@ -254,18 +254,19 @@ class HoldfastListener(AllureListener):  # type: ignore[misc]
         self.group_context.exit()
 
     def start_behave_step(self, step: Any) -> None:
-        """Open the Allure result of a step, with its text, its table and the promise that it checks."""
+        """Open the Allure result of a step, with its text and its table."""
         super().start_behave_step(step)
         item = self.logger.get_item(self.current_step_uuid)
-        if promise := promise_of(step):
-            item.parameters.append(Parameter(name=PROMISE_PARAMETER, value=promise))
         if stable_text_of(step) != step.name:
             item.parameters.append(Parameter(name=STABLE_TEXT_PARAMETER, value=stable_text_of(step)))
         for attachment in item.attachments:
             attachment.name = attachment.name.lstrip(".")  # the stock listener calls them ".text" and ".table"
 
     def stop_behave_step(self, step: Any) -> None:
-        """Close the Allure result of a step with its status and failure message."""
+        """Close the Allure result of a step with its status, its failure message and the promise that it checks."""
+        if promise := promise_of(step):  # it may have changed while the step ran
+            parameter = Parameter(name=PROMISE_PARAMETER, value=promise)
+            self.logger.get_item(self.current_step_uuid).parameters.insert(0, parameter)
         outcome = step_outcome(step)
         self._attach_full_message(outcome.error)
         details = status_details(outcome.explanation, outcome.trace) if outcome.message else None

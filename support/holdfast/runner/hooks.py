@@ -98,6 +98,7 @@ def after_step(context: Any, step: Any) -> None:
         return
     world = context_state.world_of(context)
     if world:
+        shared_faults.reassign_relapse(context.scenario, step)
         set_declared_hits(world, DeclaredHits())  # a team's hook, or its step that has called this one, goes on
         advising.attach_blamed_findings(world, step)
         record_step_end(world, step)

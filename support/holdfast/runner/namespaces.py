@@ -14,9 +14,9 @@ from holdfast.profiles import Profile
 
 
 def require_any_readable(cluster: Cluster, profiles: Iterable[Profile]) -> None:
-    """Raise Refusal if the account may read the namespace of none of these profiles.
+    """Raise Refusal if the namespaces of all these profiles are forbidden to the account.
 
-    This runs before the steps are loaded. It is not yet known then which profiles have selected scenarios.
+    One forbidden namespace is not enough, because the run may select no scenario for its profile.
     """
     refusals = []
     for profile in profiles:

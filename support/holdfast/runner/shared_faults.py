@@ -5,16 +5,19 @@ In the general features a scenario can have several promises, and each Then belo
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Collection, Iterable
 from itertools import chain
 from typing import Any
 
 from holdfast.base.catalogue import promises
-from holdfast.base.errors import Refusal
+from holdfast.base.errors import Refusal, Relapse
 from holdfast.base.paths import system_of
 from holdfast.language.own_steps import meaning_of
 from holdfast.profiles.names import GENERAL_FOLDERS
 from holdfast.runner.order import injects_faults
+
+_RESUMES = re.compile(r"accepts (writes|messages) again")
 
 
 def promises_of_then_steps(scenario: Any) -> list[str]:
@@ -40,6 +43,16 @@ def assign_steps_to_promises(features: Iterable[Any]) -> None:
         if step_promises := promises_of_then_steps(scenario):
             for step, promise in zip(_then_steps(scenario.steps), step_promises, strict=True):
                 step.promise = promise
+
+
+def reassign_relapse(scenario: Any, step: Any) -> None:
+    """If a step has found that writes fail again, assign it to the promise that they resume.
+
+    "is healthy again" usually belongs to the promise that no data is lost, which a relapse does not break.
+    """
+    if isinstance(step.exception, Relapse) and hasattr(step, "promise"):
+        downtime_steps = (other for other in _then_steps(scenario.steps) if _RESUMES.search(other.name))
+        step.promise = next(downtime_steps, step).promise
 
 
 def decide_whether_to_continue(scenario: Any, step: Any, is_harmless: Callable[[Any], bool]) -> None:

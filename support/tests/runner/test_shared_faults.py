@@ -25,12 +25,13 @@ ACCEPTS, WHOLE, KEPT, ONE = "accepts writes", "is healthy again", "is still ther
 ENVIRONMENT = """
 from holdfast.runner import shared_faults
 def after_step(context, step):
+    shared_faults.reassign_relapse(context.scenario, step)
     shared_faults.decide_whether_to_continue(context.scenario, step, is_harmless=lambda _: False)
 """
 STEPS = """
 import os
 from behave import step, use_step_matcher
-from holdfast.base.waiting import Unknown
+from holdfast.base.errors import Relapse, Unknown
 use_step_matcher("re")
 @step("(?P<sentence>(?:data|the|a new|there|every|Patroni on) [^,]*)")
 def any_step(context, sentence):
@@ -38,18 +39,20 @@ def any_step(context, sentence):
         diary.write(sentence + "\\n")
     if os.environ["UNKNOWN"] in sentence:
         raise Unknown(f"Not seen: {sentence}")
+    if os.environ["RELAPSE"] in sentence:
+        raise Relapse("Writes fail again")
     assert not any(words in sentence for words in os.environ["RED"].split(",")), f"Untrue: {sentence}"
 """
 
 
-def run(folder: Path, name: str, red: str = "-", unknown: str = "-"):
+def run(folder: Path, name: str, red: str = "-", unknown: str = "-", relapse: str = "-"):
     (folder / "features/postgres").mkdir(parents=True)
     (folder / "steps").mkdir()
     shutil.copy(FILE, folder / "features/postgres")
     (folder / "environment.py").write_text(ENVIRONMENT)
     (folder / "steps/steps.py").write_text(STEPS)
     words = [sys.executable, "-m", "behave", "--runner=holdfast.runner.runner:HoldfastRunner", *FORMATS]
-    variables = {**os.environ, "HOLDFAST_RUN_DIR": str(folder), "RED": red, "UNKNOWN": unknown}
+    variables = {**os.environ, "HOLDFAST_RUN_DIR": str(folder), "RED": red, "UNKNOWN": unknown, "RELAPSE": relapse}
     words += ["--name", name, str(folder / "features")]
     ended = subprocess.run(words, cwd=folder, env=variables, capture_output=True, text=True, timeout=90, check=False)
     assert ended.returncode == 1, ended.stdout + ended.stderr
@@ -69,6 +72,12 @@ def test_a_failed_then_neither_hides_nor_fails_the_other_promises(tmp_path):
     (broken,), (unknown,) = issues_with_status(verdict, "failed"), issues_with_status(verdict, "broken")
     assert (KEPT in broken.headline, broken.results[0].promises) == (True, ["PG-104"])
     assert (ACCEPTS in unknown.headline, unknown.results[0].promises) == (True, ["PG-103"])
+
+
+@pytest.mark.process
+def test_writes_that_fail_again_break_the_promise_that_they_resume(tmp_path):
+    statuses, _ = run(tmp_path, "primary database is killed without warning", relapse=WHOLE)
+    assert statuses == {"PG-102": ["failed"], "PG-104": ["passed"]}
 
 
 @pytest.mark.process

@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 
 from holdfast.base.cleaning import raise_cleanup_errors
-from holdfast.base.errors import Broken, Unknown
+from holdfast.base.errors import Broken, Relapse, Unknown
 from holdfast.base.explanation import Explanation
 from holdfast.base.limits import Limits
 from holdfast.base.waiting import SYSTEM_CLOCK
@@ -161,7 +161,7 @@ def returning_member_breaks_writes(story: Story, until: float) -> None:
 
 def test_a_store_is_not_healthy_if_a_returning_member_breaks_the_writes(story: Story) -> None:
     returning_member_breaks_writes(story, until=inf)
-    with raises_explained(Broken, headline="not healthy again within 120 s", observation="have failed.*refused"):
+    with raises_explained(Relapse, headline="not healthy again within 120 s", observation="have failed.*refused"):
         story.complete()
     assert story.time <= 120 + 10
 
@@ -170,6 +170,14 @@ def test_a_store_is_healthy_once_the_writes_have_recovered_again(story: Story) -
     returning_member_breaks_writes(story, until=50)
     story.complete()
     assert 50 + 5 <= story.time <= 50 + 8
+
+
+def test_writes_that_have_ended_say_nothing_about_a_relapse(story: Story) -> None:
+    returning_member_breaks_writes(story, until=inf)
+    story.world.traffic.run.journal.end_reason = "the observer was lost"
+    with pytest.raises(Unknown, match="ended too early: the observer was lost"):
+        story.complete()
+    assert story.time <= 45
 
 
 def test_health_checks_during_a_step_count_towards_the_stable_period(story: Story) -> None:

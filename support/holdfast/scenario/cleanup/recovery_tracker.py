@@ -142,7 +142,7 @@ class RecoveryTracker:
     @property
     def healthy_for_s(self) -> float:
         """For how long every health check has passed. It is 0 without a recent one."""
-        return max(0.0, SYSTEM_CLOCK.now() - self._valid_healthy_since())
+        return max(0.0, SYSTEM_CLOCK.now() - self._current_healthy_since())
 
     def stays_healthy(self, read_health: HealthReader, seconds: float) -> bool:
         """Return whether the system stays healthy for this long, counting the health checks made during steps.
@@ -165,13 +165,11 @@ class RecoveryTracker:
         return True
 
     def _take_healthy_since(self) -> float:
-        """Return the time since which every health check has passed, and forget it.
-
-        It is infinite if the last check failed or is too old, or if holdfast has changed the cluster since the fault.
-        """
-        healthy_since, self._healthy_since = self._valid_healthy_since(), inf
+        """Return the time since which every health check has passed, and forget it."""
+        healthy_since, self._healthy_since = self._current_healthy_since(), inf
         return healthy_since
 
-    def _valid_healthy_since(self) -> float:
+    def _current_healthy_since(self) -> float:
+        """Return infinity if the last check failed or is too old, or holdfast has changed the cluster since."""
         is_recent = SYSTEM_CLOCK.now() - self._last_check_at <= _STALE_AFTER_S
         return self._healthy_since if is_recent and self._is_undisturbed() else inf

@@ -291,6 +291,11 @@ class Writers(Traffic):
             )
             raise Unknown(Explanation(headline, remedies=[remedy]))
 
+    def require_sending(self) -> None:
+        """Raise Unknown if the observer has stopped sending these writes."""
+        if self.run.journal.ended:
+            raise Unknown(f"the test writes ended too early: {self.run.journal.end_reason}")
+
 
 def new_ledger(system: InstallationView) -> str:
     """Return a unique name that tags one scenario's test writes, so that they can be read back."""

@@ -76,7 +76,7 @@ class TrafficWatch:
     traffic: WatchedTraffic = field(repr=False, compare=False)
     fault_began: bool = False  # from then on, attempts are expected to fail
     promised: RecoveryPromise | None = None  # set while `settle` waits for the verdict on this promise
-    on_recovered: Callable[[], object] | None = None  # called at each poll of `settle` that sees successes again
+    on_recovered: Callable[[], object] | None = None  # called at each poll while a recovery is confirmed
     settled_until: float = inf  # a verdict covers the attempts that began before this moment
     # Set when the watch has given up on a broken promise. Later steps wait only for what is left of this deadline.
     given_up: Deadline | None = None

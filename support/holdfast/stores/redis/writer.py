@@ -73,6 +73,11 @@ class CacheWriters(EndpointWriters):
         super().settle(since, within, spent)
         self._require_free_memory()
 
+    def require_sending(self) -> None:
+        """Raise Unknown if the observer has stopped sending these writes, for example to spare Redis's memory."""
+        self._require_free_memory()
+        super().require_sending()
+
     def _require_free_memory(self) -> None:
         """Raise Unknown if a writer has stopped in order not to fill the server's memory."""
         if any(
