@@ -53,6 +53,7 @@ def assert_writes_succeed(world: World, writers: Writers, within: float, reason:
         eventually(describe_failing_endpoints, none_fail, within + STABLE_RECOVERY_S, reason, retrying=(ObserverError,))
     except Broken as error:
         if any(attempt.failed and attempt.start >= since for attempt in writers.attempts(*writers.endpoint_probes)):
+            writers.fault_watch.given_up = Deadline(0.0)  # later steps need not wait for the writes again
             raise Relapse(error.explanation, error.timeline) from error
         raise Unknown("too few writes were sent to tell whether they still succeed") from error
 

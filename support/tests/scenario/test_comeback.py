@@ -163,6 +163,7 @@ def test_a_store_is_not_healthy_if_a_returning_member_breaks_the_writes(story: S
     returning_member_breaks_writes(story, until=inf)
     with raises_explained(Relapse, headline="not healthy again within 120 s", observation="have failed.*refused"):
         story.complete()
+    assert story.data() == []
     assert story.time <= 120 + 10
 
 
