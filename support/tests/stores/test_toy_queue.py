@@ -85,7 +85,8 @@ def unopened(toy, **members):
 
 
 @pytest.mark.parametrize(("noun", "proof"), [("queue", ""), ("database", "`holdfast test --tags @DB-104`.")])
-def test_a_fix_names_the_promise_of_databases_only_for_a_database(toy, noun, proof):
+def test_a_fix_names_the_promise_of_databases_only_for_a_database(toy, noun, proof, monkeypatch):
+    monkeypatch.delenv("HOLDFAST_PLATFORM", raising=False)  # the command would repeat it
     store = unopened(toy, noun=noun)
     store.risks, store.manifest_findings, store.with_fixes = lambda _: ["it has no log"], [], list
     [fix] = fixes(store.findings(None, Stops.PRIMARY))
