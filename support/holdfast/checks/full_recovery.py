@@ -84,7 +84,7 @@ def _assert_store_recovered(world: World, store: BaseStore, limit: float) -> Non
     if writers or system.subject:
         world.eventually(lambda _: [system.parts.state(store.name)], have_all_pods_ready(), deadline.left(), reason)
     if writers:
-        write_recovery.assert_writes_succeed(world, writers, deadline.left(), reason)
+        write_recovery.assert_writes_succeed(world, writers, deadline, reason)
     if elapsed > limit:
         statement = f"{the(store.name, 'The')} was healthy again within {limit:g} s"
         attach_inference(statement, f"its state at the first check, {elapsed:.0f} s after the fault")

@@ -1,11 +1,12 @@
 """Checks that the test writes still succeed once a store's members are back.
 
-The downtime is judged when writes first resume. A member that returns later can break them again.
+The downtime is judged when writes first resume. A member or a pooler that returns later can break them again.
 """
 
 from __future__ import annotations
 
 from collections import Counter
+from contextlib import suppress
 
 from holdfast.base.errors import Broken, Relapse, Unknown
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
@@ -13,7 +14,8 @@ from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, eventually
 from holdfast.observer.run import ObserverError
 from holdfast.scenario.injection.injector import recovery_tracker_of
 from holdfast.scenario.traffic import Writers, streams
-from holdfast.scenario.world import World
+from holdfast.scenario.world import RETRIED_ERRORS, World
+from holdfast.stores.common.primary_service import PrimaryService
 from holdfast.verdicts.attempts import Attempt, latest_streak
 from holdfast.verdicts.downtime import STABLE_RECOVERY_S
 
@@ -28,13 +30,17 @@ def find_writers(world: World, store_name: str) -> Writers | None:
     return None
 
 
-def assert_writes_succeed(world: World, writers: Writers, within: float, reason: str) -> None:
-    """Raise Relapse unless the writes succeed steadily at every endpoint, starting at most `within` seconds from now.
+def assert_writes_succeed(world: World, writers: Writers, deadline: Deadline, reason: str) -> None:
+    """Raise Relapse unless the writes succeed steadily at every endpoint, starting by the deadline.
 
     Call it when the store's pods are ready.
     """
+    ready_for_s = recovery_tracker_of(world).healthy_for_s
+    if writers.specification.proxy_services:  # the health checks do not cover their pods
+        _await_proxies(writers, deadline)
+        ready_for_s = 0.0
     now = SYSTEM_CLOCK.now() - writers.run.to_suite_time(0.0)  # on the observer's clock
-    routed_at = now + max(0.0, _ROUTING_DELAY_S - recovery_tracker_of(world).healthy_for_s)
+    routed_at = now + max(0.0, _ROUTING_DELAY_S - ready_for_s)
     since = routed_at - STABLE_RECOVERY_S  # earlier successes count, if the series lasts until `routed_at`
 
     def describe_failing_endpoints(_: Deadline) -> list[str]:
@@ -49,13 +55,27 @@ def assert_writes_succeed(world: World, writers: Writers, within: float, reason:
         ]
 
     none_fail: ComplaintMatcher[list[str]] = without_complaints(f"no failed write for {STABLE_RECOVERY_S:g} s", list)
+    timeout = deadline.left() + STABLE_RECOVERY_S
     try:
-        eventually(describe_failing_endpoints, none_fail, within + STABLE_RECOVERY_S, reason, retrying=(ObserverError,))
+        eventually(describe_failing_endpoints, none_fail, timeout, reason, retrying=(ObserverError,))
     except Broken as error:
         if any(attempt.failed and attempt.start >= since for attempt in writers.attempts(*writers.endpoint_probes)):
             writers.fault_watch.given_up = Deadline(0.0)  # later steps need not wait for the writes again
             raise Relapse(error.explanation, error.timeline) from error
         raise Unknown("too few writes were sent to tell whether they still succeed") from error
+
+
+def _await_proxies(writers: Writers, deadline: Deadline) -> None:
+    """Wait until the pods of the store's poolers are ready. A timeout is no error, because the writes decide."""
+    store = writers.members
+    services = [PrimaryService(store, name) for name in writers.specification.proxy_services] if store else []
+
+    def read_unready(_: Deadline) -> list[str]:
+        return [address for service in services for address in service.read_backends().unready_addresses]
+
+    are_ready: ComplaintMatcher[list[str]] = without_complaints("every pooler ready", list)
+    with suppress(Broken, Unknown):
+        eventually(read_unready, are_ready, deadline.left(), "A pooler is not ready", retrying=RETRIED_ERRORS)
 
 
 def _describe_failures(title: str, attempts: list[Attempt], since: float) -> str:

@@ -1,4 +1,4 @@
-"""Reads the ready addresses of a Service, also on a cluster that maintains only EndpointSlices."""
+"""Reads the addresses of a Service, also on a cluster that maintains only EndpointSlices."""
 
 from __future__ import annotations
 
@@ -37,13 +37,15 @@ def routed_slices(cluster: Cluster, namespace: str, service: str) -> list[Json]:
 
 
 def _as_subset(endpoint_slice: Json) -> Json:
-    """Convert an EndpointSlice to an Endpoints subset that lists its ready addresses."""
-    addresses = []
+    """Convert an EndpointSlice to an Endpoints subset."""
+    subset: Json = {"addresses": [], "ports": endpoint_slice.get("ports") or []}
     for endpoint in endpoint_slice.get("endpoints") or []:
-        if endpoint.get("conditions", {}).get("ready") is False:
-            continue
+        conditions = endpoint.get("conditions", {})
         address = {"ip": endpoint["addresses"][0]}
         if "targetRef" in endpoint:
             address["targetRef"] = endpoint["targetRef"]
-        addresses.append(address)
-    return {"addresses": addresses, "ports": endpoint_slice.get("ports") or []}
+        if conditions.get("ready") is not False:
+            subset["addresses"].append(address)
+        elif not conditions.get("terminating"):
+            subset.setdefault("notReadyAddresses", []).append(address)
+    return subset

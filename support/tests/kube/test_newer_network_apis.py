@@ -37,5 +37,9 @@ def test_ready_addresses_come_from_the_slices_of_the_first_address_family():
         cluster.put("endpointslices", body, STORES_NAMESPACE)
 
     assert read_endpoints(cluster, STORES_NAMESPACE, "db")["subsets"] == [
-        {"addresses": [{"ip": "192.0.2.1", "targetRef": {"name": "db-0"}}], "ports": [{"port": 5432}]}
+        {
+            "addresses": [{"ip": "192.0.2.1", "targetRef": {"name": "db-0"}}],
+            "notReadyAddresses": [{"ip": "192.0.2.2"}],
+            "ports": [{"port": 5432}],
+        }
     ]

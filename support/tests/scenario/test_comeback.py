@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from contextlib import nullcontext
+from dataclasses import replace
 from math import inf
 from pathlib import Path
 from typing import Any
@@ -14,7 +16,7 @@ from holdfast.base.errors import Broken, Relapse, Unknown
 from holdfast.base.explanation import Explanation
 from holdfast.base.limits import Limits
 from holdfast.base.waiting import SYSTEM_CLOCK
-from holdfast.checks import full_recovery
+from holdfast.checks import full_recovery, write_recovery
 from holdfast.checks.full_recovery import assert_fully_recovered
 from holdfast.faults.pods import PodDeleted
 from holdfast.observer.clients.sql import SqlError
@@ -23,6 +25,7 @@ from holdfast.scenario.injection.injector import injector, recovery_tracker_of
 from holdfast.scenario.traffic import DIRECT, Writers
 from holdfast.stores.common import failover, ledger, split_brain
 from holdfast.stores.common.failover import new_incident
+from holdfast.stores.common.primary_service import ServiceBackends
 from holdfast.stores.postgres import ledger as postgres_ledger
 from holdfast.stores.postgres.kind import PostgresStore
 from holdfast.verdicts.attempts import Attempt, Journal
@@ -171,6 +174,23 @@ def test_a_store_is_healthy_once_the_writes_have_recovered_again(story: Story) -
     returning_member_breaks_writes(story, until=50)
     story.complete()
     assert 50 + 5 <= story.time <= 50 + 8
+
+
+@pytest.mark.parametrize(("back_at", "breaks_writes"), [(60, True), (inf, False)])
+def test_the_writes_are_judged_after_a_pooler_has_returned(story, monkeypatch, back_at, breaks_writes) -> None:
+    def read_backends():
+        subset = {"notReadyAddresses": [{"ip": "10.0.0.9"}]} if story.time < back_at else {}
+        return ServiceBackends({"subsets": [subset]}, [], proxied=True)
+
+    monkeypatch.setattr(write_recovery, "PrimaryService", lambda *_: fake(read_backends=read_backends))
+    traffic = story.world.traffic
+    traffic.specification = replace(traffic.specification, proxy_services=["pooler"])
+    traffic.run.relapse = (back_at + 1, inf)
+    story.inject()
+    story.writes_again()
+    with pytest.raises(Relapse) if breaks_writes else nullcontext():
+        story.complete()
+    assert story.time <= 120 + 10
 
 
 def test_writes_that_have_ended_say_nothing_about_a_relapse(story: Story) -> None:

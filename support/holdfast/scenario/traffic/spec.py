@@ -101,3 +101,4 @@ class WritersSpec(TrafficSpec):
     continues_after_verdict: bool = True
     gives_up_early: bool = False
     clients_noun: str = "clients"
+    proxy_services: Sequence[str] = ()  # the Services of the poolers and proxies that the writes go through

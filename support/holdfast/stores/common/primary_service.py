@@ -21,6 +21,11 @@ class ServiceBackends:
     addresses: list[str]
     proxied: bool  # only a query through the Service can show which member it leads to
 
+    @property
+    def unready_addresses(self) -> list[str]:
+        """The IP addresses of the selected pods that are not ready."""
+        return [str(address["ip"]) for address in _from_all_subsets(self.endpoints, "notReadyAddresses")]
+
 
 @dataclass(slots=True)
 class PrimaryService:

@@ -56,7 +56,10 @@ class EndpointWriters(Writers):
         proxied = [name for name, endpoint in endpoints.items() if _has_proxy(store, endpoint)]
         run = store.system.observer.start(plan)
         groups = titles if peers else {}
-        spec = WritersSpec(peer_probes=peers, titles=titles, groups=groups, proxied_probes=proxied)
+        proxies = [endpoints[name].name for name in proxied]
+        spec = WritersSpec(
+            peer_probes=peers, titles=titles, groups=groups, proxied_probes=proxied, proxy_services=proxies
+        )
         return cls(run, ledger, leading, members=store, specification=spec)
 
     @property
