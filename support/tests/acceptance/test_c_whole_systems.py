@@ -10,8 +10,10 @@ import json
 import re
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 
 import pytest
+import yaml
 
 from holdfast.base.progress import ProgressReporter
 from holdfast.clusters import choice
@@ -137,3 +139,21 @@ def test_a_system_keeps_its_promises(run: Run, profile: str, selection: str) -> 
     ran = run(HOLDFAST, "test", "--profile", profile, "--tags", selection)
     assert ran.code == 0, ran.problem
     assert re.search(r"^(All \d+ scenarios|1 scenario) passed", ran.text, re.MULTILINE), ran.text
+
+
+@pytest.mark.usefixtures("_all_systems")
+@pytest.mark.parametrize(
+    ("name", "selection"),
+    [
+        pytest.param("hello-dd", "@needs.node_agent", marks=pytest.mark.whole(part="hello-dd")),
+        pytest.param("persys-cloud", "@id.536", marks=pytest.mark.whole(part="persys-cloud")),
+    ],
+)
+def test_a_system_survives_the_node_agents_faults(run: Run, tmp_path: Path, name: str, selection: str) -> None:
+    """Teams copy the examples' profiles, so those allow no privileged pod, and the test above skips these scenarios."""
+    profile = yaml.safe_load((systems.ExampleSystem(name).folder / "profile.yaml").read_text())
+    file = tmp_path / f"{name}.yaml"
+    file.write_text(yaml.safe_dump(profile | {"allow": {"node_agent": "Only tests run here."}}, sort_keys=False))
+    ran = run(HOLDFAST, "test", "--profile", str(file), "--tags", selection)
+    assert ran.code == 0, ran.problem
+    assert "Skipped" not in ran.text, ran.text
