@@ -156,4 +156,4 @@ def test_a_system_survives_the_node_agents_faults(run: Run, tmp_path: Path, name
     file.write_text(yaml.safe_dump(profile | {"allow": {"node_agent": "Only tests run here."}}, sort_keys=False))
     ran = run(HOLDFAST, "test", "--profile", str(file), "--tags", selection)
     assert ran.code == 0, ran.problem
-    assert "Skipped" not in ran.text, ran.text
+    assert not re.search(r"^Skipped ", ran.text, re.MULTILINE), ran.text
