@@ -19,9 +19,9 @@ SOCKET = "unix:///run/containerd/containerd.sock"
 # room for the pods of a failed node.
 _CONTROL_PLANE_MILLICORES = 220
 _INGRESS_MILLICORES = 100  # Traefik requests this on every node, only to get a higher CPU weight
-# CPU overcommit factor. All running systems request CPU while at most one is busy: without it, two systems left no room
-# for the observer on two cores.
-_OVERCOMMIT = 2
+# CPU overcommit factor. All running systems request CPU while at most one is busy. With the add-ons and the observer,
+# the five request almost 4000m. On two cores, that must leave one of three nodes room for the largest pod, of 250m.
+_OVERCOMMIT = 2.25
 # The API server's audit policy and log. The log is on the node's persistent /var/log.
 _AUDIT_POLICY = "/opt/holdfast/audit.yaml"
 _AUDIT_FOLDER = "/var/log/kubernetes"
@@ -129,7 +129,7 @@ def _system_reserved(nodes: int, extra_millicores: int = 0) -> dict[str, str]:
     memory_mib = int(host.memory_gib() * 1024)
     share = min(
         millicores,
-        (millicores * _OVERCOMMIT - _CONTROL_PLANE_MILLICORES) // nodes + _INGRESS_MILLICORES + extra_millicores,
+        (int(millicores * _OVERCOMMIT) - _CONTROL_PLANE_MILLICORES) // nodes + _INGRESS_MILLICORES + extra_millicores,
     )
     return {"cpu": f"{millicores - share}m", "memory": f"{memory_mib - memory_mib // nodes}Mi"}
 

@@ -96,8 +96,8 @@ def test_the_nodes_share_the_hosts_resources(monkeypatch: pytest.MonkeyPatch) ->
     monkeypatch.setattr("os.cpu_count", lambda: 2)
     monkeypatch.setattr(host, "memory_gib", lambda: 24.0)
     memory = "16384Mi"  # 8 of the 24 GiB for each machine; of twice 2000m 1260m, 100m for Traefik, 220m for the first
-    assert kubeadm.kubelet_settings(3)["systemReserved"] == {"cpu": "640m", "memory": memory}
-    assert kubeadm.kubelet_patch(3) == {"systemReserved": {"cpu": "420m", "memory": memory}}
+    assert kubeadm.kubelet_settings(3)["systemReserved"] == {"cpu": "474m", "memory": memory}
+    assert kubeadm.kubelet_patch(3) == {"systemReserved": {"cpu": "254m", "memory": memory}}
     assert kubeadm.kubelet_patch(1)["systemReserved"]["cpu"] == "0m"
 
 
