@@ -1,6 +1,6 @@
 """One fault serves several checks: each Then gets its own verdict, and a failed one does not hide the others.
 
-If a scenario has several promises with `judged_by`, each Then belongs to one of them.
+In the general features a scenario can have several promises, and each Then belongs to one of them.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ def promises_of_then_steps(scenario: Any) -> list[str]:
 
     The list is empty unless the scenario has several promises, each has a Then, and each Then has a promise.
     """
-    ids = _separable_promises(set(map(str, scenario.effective_tags)))
+    ids = _separable_promises(set(map(str, scenario.effective_tags))) if _is_general(scenario) else []
     step_promises: list[str] = []
     for step in _then_steps(scenario.steps):
         for promise in ids:

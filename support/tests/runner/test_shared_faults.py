@@ -90,12 +90,6 @@ def test_no_other_fault_follows_a_failed_step(tmp_path, red, restarted):
     assert ("is restarted" in diary) is restarted
 
 
-def test_failed_requests_in_the_shops_rush_do_not_break_the_promises_about_scaling():
-    feature = read(shipped_dir() / "features/jewelry-shop/surviving/capacity_on_demand.feature")
-    (rush,) = (scenario for scenario in feature.walk_scenarios() if "JS-854" in scenario.tags)
-    assert shared_faults.promises_of_then_steps(rush) == ["JS-852", "JS-853", "JS-854", "JS-854"]
-
-
 def chosen(*arguments):
     """For each selected scenario its promises, and its steps."""
     feature, config = read(FILE), parse_behave_config(arguments)
