@@ -63,7 +63,8 @@ spec:
   minReplicas: 3
   maxReplicas: 5
   metrics:
-    # 300% of 50m. Ordinary traffic stays below it (50 reads a second exceed 250%), and two cores can exceed it.
+    # 300% of 40m. Ordinary traffic stays below it (25 reads a second take about 210%). Keep it low: a load spike has to
+    # exceed it, and must leave enough of two cores for a pod to start.
     - type: Resource
       resource: {name: cpu, target: {type: Utilization, averageUtilization: 300}}
     # An absolute value, so that idle usage never triggers scaling.
@@ -126,5 +127,5 @@ spec:
             failureThreshold: 3
             terminationGracePeriodSeconds: 5   # a hung process finishes no requests, so do not wait for it
           resources:
-            requests: {cpu: 50m, memory: 176Mi}
+            requests: {cpu: 40m, memory: 176Mi}
             limits: {cpu: "1", memory: 320Mi}

@@ -16,7 +16,7 @@ metadata:
 spec:
   hard:
     pods: "30"                     # need 24
-    requests.cpu: 1200m            # need 1075m
+    requests.cpu: 1200m            # need 1015m
     limits.cpu: "20"               # need 16.7
     requests.memory: 3200Mi        # need 2688Mi
     limits.memory: 6144Mi          # need 5152Mi
