@@ -12,6 +12,7 @@
 #   refusal   the negative case: what must be rejected or must not count as a pass; if the promise is itself about
 #             rejecting something, what must still work
 #   harm      none | disruptive (runs alone, and is reverted) | destructive (data is lost if the promise is broken)
+#   judged_by the Then steps that check it, if a scenario tests several promises; see postgres.yaml
 
 requirements:
 
@@ -74,6 +75,7 @@ requirements:
     next page of a known one is complete
   limit: none
   refusal: the response is neither a made-up product nor a server error
+  judged_by: [there is no such product]
   harm: none
 - id: HD-124
   capability: Product pages
@@ -84,6 +86,7 @@ requirements:
   limit: 2 s
   limit_in_words: Each response takes at most 2 s.
   refusal: if both are unavailable, the page returns an error
+  judged_by: []
   harm: disruptive
 - id: HD-161
   capability: Product pages
@@ -281,6 +284,7 @@ requirements:
   limit: 2 calls for each request and service
   limit_in_words: Each request causes at most 2 calls to each service.
   refusal: calls that fail with an unknown product, insufficient stock or a timeout are never retried
+  judged_by: [was called once]
   harm: disruptive
 
 # ------------------------------------------------------------------ Circuit breaker
@@ -352,6 +356,7 @@ requirements:
   limit: 2 s for each answer; complete 30 s after the return
   limit_in_words: Each response takes at most 2 s. The store works fully within 30 s after the service is back.
   refusal: no page shows a value from a stopped service
+  judged_by: [served again]
   harm: disruptive
 - id: HD-343
   capability: Outages

@@ -18,6 +18,7 @@
 #   refusal   the negative case: what must be rejected or must not count as a pass; if the promise is itself about
 #             rejecting something, what must still work
 #   harm      none | disruptive (something is stopped or reconfigured, and then restored)
+#   judged_by the Then steps that check it, if a scenario tests several promises; see postgres.yaml
 
 requirements:
 
@@ -51,6 +52,7 @@ requirements:
   refusal: >-
     a registration with a missing field or an impossible size stores nothing; the heartbeat of an unknown server is
     rejected
+  judged_by: [server is registered]
   harm: none
 
 # ------------------------------------------------------------------ Ordering workloads
@@ -65,6 +67,7 @@ requirements:
   limit: accepted within 2 s, running and answering within 10 s
   limit_in_words: The order is accepted within 2 s. The workload runs and responds within 10 s.
   refusal: the same order without a certificate is not accepted
+  judged_by: []
   harm: none
 - id: PC-112
   capability: Ordering workloads
@@ -79,6 +82,7 @@ requirements:
   limit: no difference
   limit_in_words: The workload has exactly the settings that were ordered.
   refusal: the container has no variable, port, volume or privilege that was not ordered
+  judged_by: [the settings that were ordered]
   harm: none
 - id: PC-117
   capability: Ordering workloads
@@ -104,6 +108,7 @@ requirements:
   limit: 15 s for each step
   limit_in_words: Stopping, starting and removing each take at most 15 s.
   refusal: an unknown workload is "not found"; a second removal changes nothing
+  judged_by: [the removed workload is left]
   harm: none
 - id: PC-119
   capability: Ordering workloads
@@ -116,6 +121,7 @@ requirements:
   limit: running within 60 s
   limit_in_words: The workload runs within 60 s.
   refusal: Running is shown only when all services run
+  judged_by: []
   harm: none
 
 # ------------------------------------------------------------------ Status and output
@@ -132,6 +138,7 @@ requirements:
   limit: 4 s (monitor interval + 3 s)
   limit_in_words: The status shows each change within 4 s.
   refusal: Running is never shown before the container ran
+  judged_by: [the status showed]
   harm: none
 - id: PC-401
   capability: Status and output
@@ -144,6 +151,7 @@ requirements:
   limit: accepted within 2 s, none after more than 5 s; 0 time-outs
   limit_in_words: Each order is accepted within 2 s, and no request times out.
   refusal: an order for a server that is down is queued or rejected with the reason, never accepted and forgotten
+  judged_by: []
   harm: none
 - id: PC-404
   capability: Status and output
@@ -156,6 +164,7 @@ requirements:
   limit: visible within 5 s; record of 16 KiB at most
   limit_in_words: The output can be read within 5 s. The workload's record has at most 16 KiB.
   refusal: the output of one workload never appears under another
+  judged_by: [what their jobs have printed]
   harm: none
 
 # ------------------------------------------------------------------ Trusted connections
@@ -171,6 +180,7 @@ requirements:
   limit: refused within 2 s
   limit_in_words: The request is rejected within 2 s.
   refusal: a client with a valid certificate is still served
+  judged_by: []
   harm: none
 - id: PC-202
   capability: Trusted connections
@@ -198,6 +208,7 @@ requirements:
   limit: refused within 2 s
   limit_in_words: The request is rejected within 2 s.
   refusal: the same order through the gateway is accepted
+  judged_by: []
   harm: none
 - id: PC-205
   capability: Trusted connections
@@ -212,6 +223,7 @@ requirements:
   limit: refused within 1 s
   limit_in_words: The request is rejected within 1 s.
   refusal: a server cannot impersonate another; a correctly signed message is accepted
+  judged_by: []
   harm: none
 - id: PC-206
   capability: Trusted connections
@@ -250,6 +262,7 @@ requirements:
   limit: refused within 2 s
   limit_in_words: The request is rejected within 2 s.
   refusal: a valid sign-in still works
+  judged_by: []
   harm: none
 
 # ------------------------------------------------------------------ Scheduler discovery
@@ -266,6 +279,7 @@ requirements:
   limit_in_words: >-
     Service discovery is right within 3 s after a graceful shutdown, and within 8 s after any other failure.
   refusal: a query for an unknown name reports that it does not exist
+  judged_by: [service discovery names]
   harm: disruptive
 - id: PC-303
   capability: Scheduler discovery
@@ -278,6 +292,7 @@ requirements:
   limit: 7 s (discovery interval + DNS cache + 3 s)
   limit_in_words: Every gateway uses the current schedulers within 7 s.
   refusal: the configured address is not used while service discovery works
+  judged_by: [every gateway uses]
   harm: none
 - id: PC-304
   capability: Scheduler discovery
@@ -290,6 +305,7 @@ requirements:
   limit: 5 s without an accepted order; 0 lost, 0 doubled
   limit_in_words: Orders are accepted again within 5 s. No order is lost or duplicated.
   refusal: a dead address in service discovery makes no order fail
+  judged_by: [served again, requests fail]
   harm: disruptive
 - id: PC-305
   capability: Scheduler discovery
@@ -302,6 +318,7 @@ requirements:
   limit: new leader within 6 s (leader lease + 2 s); never two that act
   limit_in_words: Another scheduler leads within 6 s. Two schedulers never act as the leader at the same time.
   refusal: a former leader does not act on stale state
+  judged_by: [another scheduler leads, a second time]
   harm: disruptive
 - id: PC-306
   capability: Scheduler discovery
@@ -330,6 +347,7 @@ requirements:
   limit: 13 s (monitor interval + repair interval + 10 s)
   limit_in_words: The workload runs again within 13 s.
   refusal: the container engine's restart policy is off, so only the platform can have made the repair
+  judged_by: [has repaired, has answered again]
   harm: none
 - id: PC-503
   capability: Self-healing
@@ -343,6 +361,7 @@ requirements:
   limit: five repair cycles (10 s)
   limit_in_words: The other workloads are not disturbed during 10 s, which is five repair cycles.
   refusal: a workload that fails during the same period is repaired, which proves that self-healing was active
+  judged_by: [are not disturbed]
   harm: disruptive
 - id: PC-505
   capability: Self-healing
@@ -371,6 +390,7 @@ requirements:
   limit: equal numbers
   limit_in_words: The repair counters rise by exactly the number of repairs.
   refusal: healthy workloads count neither as repairs nor as errors
+  judged_by: [shows a successful repair]
   harm: none
 - id: PC-508
   capability: Self-healing
@@ -431,6 +451,7 @@ requirements:
     The server is shown as inactive within 10 s, and its workloads run elsewhere within 26 s. Within 15 s after it
     returns, no workload runs twice.
   refusal: neither a short gap in heartbeats nor a database outage moves any workload
+  judged_by: [is shown as inactive, run on other servers]
   harm: disruptive
 - id: PC-621
   capability: Outages and updates
@@ -510,6 +531,7 @@ requirements:
   limit_in_words: >-
     The fullest server has at most 4 workloads more than the emptiest. A new server runs its first workload within 15 s.
   refusal: an inactive server gets none
+  judged_by: [the fullest server]
   harm: disruptive
 
 # ------------------------------------------------------------------ Speed under load
@@ -526,6 +548,7 @@ requirements:
   limit_in_words: More than 10 workloads start each minute, and more than 95 % of each kind run.
   refusal: >-
     a kind that the platform does not know is rejected at once; slow repositories do not hold up single containers
+  judged_by: []
   harm: none
 - id: PC-703
   capability: Speed under load
@@ -553,6 +576,7 @@ requirements:
     Memory ends at most 20 % above its level after the warm-up. Open files, threads and records return to their earlier
     numbers. The last orders are at most 20 % or 50 ms slower than the first.
   refusal: a series with gaps of more than 10 s proves nothing
+  judged_by: [their earlier level, the last orders took]
   harm: none
 
 # ------------------------------------------------------------------ Monitoring and logs
@@ -568,6 +592,7 @@ requirements:
   limit: line within 2 s; 0 secrets
   limit_in_words: Each rejection is logged within 2 s. No secret is found in the logs.
   refusal: a planted value is found in its container and in no log, which proves that the search works
+  judged_by: [is counted and logged, is logged]
   harm: none
 - id: PC-801
   capability: Monitoring and logs
@@ -580,6 +605,7 @@ requirements:
   limit: equal numbers; answer within 2 s
   limit_in_words: The metrics match the real numbers exactly, and are served within 2 s.
   refusal: a missing metric is a failure, not a zero
+  judged_by: [the number of metrics]
   harm: none
 - id: PC-802
   capability: Monitoring and logs

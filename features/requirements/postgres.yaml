@@ -8,6 +8,7 @@
 #             results.json exports it. Change both together.
 #   harm      none | disruptive (runs alone, and is reverted) | destructive (data is lost if the promise is broken)
 #   judged_by if a scenario tests several promises: phrases from the Then steps that check this one; the lowest id wins.
+#             A step that no phrase matches checks them all, and a promise without this key is checked by every step.
 
 requirements:
 

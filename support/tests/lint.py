@@ -13,12 +13,11 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from holdfast.base.catalogue import promise_ids_by_tag, promises
+from holdfast.base.catalogue import promise_ids_by_tag
 from holdfast.base.feature_files import UnreadableFeature, read
 from holdfast.base.paths import shipped_dir
 from holdfast.base.topics import TOPICS
 from holdfast.report.scenario_ids import ID_PREFIX
-from holdfast.runner.shared_faults import promises_of_then_steps
 from holdfast.runner.tags import find, promise_ids
 from support.tests.id_lint import check_ids
 from support.tests.step_lint import check_steps
@@ -191,13 +190,6 @@ class _FeatureLinter:
             yield self._finding(
                 scenario.line, "names no promise: add the id of one, such as @JS-504, from features/requirements"
             )
-        shared = [promise_id for promise_id in promise_ids(written_tags) if promises()[promise_id].judged_by]
-        if (
-            len(shared) > 1
-            and "smoke" not in written_tags
-            and not all(map(promises_of_then_steps, getattr(scenario, "scenarios", [scenario])))
-        ):
-            yield self._finding(scenario.line, "each Then needs a promise, and each promise a Then: see `judged_by`")
         for table in tables or [None]:
             tags = {str(tag) for tag in scenario.effective_tags} | {str(tag) for tag in (table.tags if table else [])}
             if "smoke" in tags and tags & {"disruptive", "destructive", "nightly"}:

@@ -36,9 +36,9 @@ _HIDDEN_TAG_PREFIXES = ("fixture.", "use.with_", "not.with_", "active.with_")
 _BOLD = re.compile(r"\*\*(.+?)\*\*")
 
 
-def promise_of(step: Any) -> str:
-    """Return the id of the one promise that a Then step checks, or "" if it checks all those of its scenario."""
-    return str(getattr(step, "promise", ""))
+def promises_of(step: Any) -> tuple[str, ...]:
+    """Return the ids of the promises that a Then step checks, or nothing if its scenario is judged as a whole."""
+    return tuple(getattr(step, "promises", ()))
 
 
 def stable_text_of(step: Any) -> str:

@@ -42,7 +42,7 @@ from holdfast.report.labels import (
     links_of,
     name_of,
     parameters_of,
-    promise_of,
+    promises_of,
     stable_text_of,
     title_path_of,
     with_grouping_labels,
@@ -263,10 +263,10 @@ class HoldfastListener(AllureListener):  # type: ignore[misc]
             attachment.name = attachment.name.lstrip(".")  # the stock listener calls them ".text" and ".table"
 
     def stop_behave_step(self, step: Any) -> None:
-        """Close the Allure result of a step with its status, its failure message and the promise that it checks."""
-        if promise := promise_of(step):  # it may have changed while the step ran
-            parameter = Parameter(name=PROMISE_PARAMETER, value=promise)
-            self.logger.get_item(self.current_step_uuid).parameters.insert(0, parameter)
+        """Close the Allure result of a step with its status, its failure message and the promises that it checks."""
+        # They may have changed while the step ran.
+        parameters = [Parameter(name=PROMISE_PARAMETER, value=promise) for promise in promises_of(step)]
+        self.logger.get_item(self.current_step_uuid).parameters[:0] = parameters
         outcome = step_outcome(step)
         self._attach_full_message(outcome.error)
         details = status_details(outcome.explanation, outcome.trace) if outcome.message else None
@@ -359,12 +359,12 @@ def _apply_advice(result: TestResult, outcome: AllureOutcome, advice: Mapping[st
     for_scenario = advice.get("", Advice())
     red_steps = [step for step in result.steps if step.status in RED]
     for step in red_steps:
-        for parameter in step.parameters:
-            if parameter.name == PROMISE_PARAMETER and step.statusDetails:
-                for_promise = advice.get(parameter.value) or Advice((), for_scenario.prove, for_scenario.look_at)
-                step_failure = AllureOutcome(step.status, explanation_in_details(step.statusDetails))
-                advised = with_advice(step_failure, for_promise, _useful_attachments(result, [step]))
-                step.statusDetails = status_details(advised.explanation, step.statusDetails.trace)
+        promises = [parameter.value for parameter in step.parameters if parameter.name == PROMISE_PARAMETER]
+        if promises and step.statusDetails:
+            for_promise = advice.get(promises[0]) or Advice((), for_scenario.prove, for_scenario.look_at)
+            step_failure = AllureOutcome(step.status, explanation_in_details(step.statusDetails))
+            advised = with_advice(step_failure, for_promise, _useful_attachments(result, [step]))
+            step.statusDetails = status_details(advised.explanation, step.statusDetails.trace)
     return with_advice(outcome, for_scenario, _useful_attachments(result, red_steps))
 
 

@@ -96,8 +96,8 @@ def fault_outages_of(raw_result: Mapping[str, Any], results: Path) -> list[Fault
             continue  # the step is inconclusive because the measurement itself is in doubt
         for outage in outages:
             judged.append((fault, outage))
-            for promise in promises_of_step(step):
-                promise_by_outage[outage] = promise
+            if len(promises := promises_of_step(step)) == 1:
+                promise_by_outage[outage] = promises[0]
 
     reported = _without_duplicates(judged)
     # Only steps validate their measurements. If anything is inconclusive, the other outages may be invalid.

@@ -29,6 +29,7 @@ from holdfast.report.subjects import ReportTarget, name_targets
 
 State = Literal["kept", "kept in part", "broken", "not known", "not checked"]
 NOT_RUN = "was not run"
+NOT_REACHED = "The scenario ended at another promise's failure, before this one was fully checked"
 RED = ("failed", "broken")  # Allure's statuses for a broken promise and for an inconclusive result
 STATUS_LABELS = {"passed": "passed", "failed": "failed", "broken": "inconclusive", "skipped": "skipped"}
 # The phrases that complete "1 promise ...", in the order in which a summary lists them.
@@ -41,7 +42,7 @@ VERDICT_PHRASES = (
     NOT_RUN,
     "has no test yet",
 )
-PROMISE_PARAMETER = "promise"  # the Allure parameter of a step that checks only one of its scenario's promises
+PROMISE_PARAMETER = "promise"  # the Allure parameter that names a promise which a step checks
 RERUN_COMMAND_LABEL = "again"  # the result label with the command that reruns a failure on its cluster and profile
 MAX_LINE_CHARS = 1000  # summaries cut a line after this many characters; the result has the full text
 _TOPOLOGY_TAG = re.compile(r"needs\.\w+\.(no_)?(leader|failover)")  # a store matches one tag of each pair
@@ -564,10 +565,12 @@ def promises_of_step(step: Mapping[str, Any]) -> list[str]:
 def _outcomes_by_promise(steps: Sequence[Mapping[str, Any]]) -> dict[str, tuple[str, str]]:
     """Return the status and message of each promise that a scenario's steps check separately, by promise id.
 
-    The result is empty unless a step failed or was inconclusive. Promises whose steps were not reached are left out.
+    The result is empty unless a step failed or was inconclusive. A promise whose steps were not all reached is
+    inconclusive if only other promises' steps have failed. Otherwise it is left out, and shares the scenario's status.
     """
     if not any(step.get("status") in RED for step in steps):
         return {}
+    failed_steps = [step for step in steps if step.get("status") == "failed"]
     steps_by_promise: dict[str, list[Mapping[str, Any]]] = {}
     for step in steps:
         for promise in promises_of_step(step):
@@ -580,6 +583,8 @@ def _outcomes_by_promise(steps: Sequence[Mapping[str, Any]]) -> dict[str, tuple[
             outcomes[promise] = (str(worst["status"]), str(worst.get("statusDetails", {}).get("message", "")))
         elif all(step.get("status") == "passed" for step in promise_steps):
             outcomes[promise] = ("passed", "")
+        elif failed_steps and all(map(promises_of_step, failed_steps)):
+            outcomes[promise] = ("broken", NOT_REACHED)
     return outcomes
 
 

@@ -6,6 +6,7 @@ import contextlib
 import re
 from collections.abc import Iterator
 from datetime import UTC, datetime, timedelta
+from itertools import chain
 from typing import Any
 
 from holdfast.base.errors import explanation_of
@@ -15,7 +16,7 @@ from holdfast.base.paths import is_user_feature
 from holdfast.facts.attach import attach_text
 from holdfast.findings.commands import holdfast_test
 from holdfast.report.formatter import settings_at_last_failure
-from holdfast.report.labels import promise_of
+from holdfast.report.labels import promises_of
 from holdfast.report.scenario_ids import bare_name_of
 from holdfast.runner.feature_targets import target_of_feature
 from holdfast.runner.tags import promise_ids
@@ -78,7 +79,7 @@ def _set_advice(world: World, scenario: Any, since: datetime) -> None:
             findings = _findings_for(scenario, step, assessment)
             if findings is None:
                 continue
-            for promise in dict.fromkeys((promise_of(step), "")):
+            for promise in (*promises_of(step), ""):
                 findings_by_promise.setdefault(promise, []).extend(findings)
                 scenario.advice[promise] = Advice(suggested_fixes(findings_by_promise[promise]), rerun_command, logs)
         if scenario.advice[""].changes:
@@ -92,7 +93,7 @@ def _findings_for(scenario: Any, step: Any, assessment: Assessment) -> list[Find
     explanation = explanation_of(step.exception)
     blamed = getattr(step, "blamed", ())
     if isinstance(step.exception, AssertionError):
-        promises = [promise_of(step)] if promise_of(step) else promise_ids(assessment.world.tags or ())
+        promises = promises_of(step) or promise_ids(assessment.world.tags or ())
         findings = assessment.relevant_findings(promises, explanation, blamed)
         if not promises:
             with _errors_as_attachment():  # a store that is still down must not cost the fixes that are known
@@ -109,7 +110,7 @@ def _rerun_command(scenario: Any, failed_steps: list[Any]) -> str:
     if not getattr(scenario.feature, "is_repeatable", True):
         return ""
     tags = {str(tag) for tag in scenario.effective_tags}
-    failed_promises = dict.fromkeys(filter(None, map(promise_of, failed_steps)))
+    failed_promises = dict.fromkeys(chain.from_iterable(map(promises_of, failed_steps)))
     expression = " or ".join(f"@{promise}" for promise in failed_promises or promise_ids(tags))
     if "nightly" in tags:
         expression = f"@nightly and ({expression})" if expression else "@nightly"

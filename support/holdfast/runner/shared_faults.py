@@ -1,48 +1,49 @@
 """One fault serves several checks: each Then gets its own verdict, and a failed one does not hide the others.
 
-In the general features a scenario can have several promises, and each Then belongs to one of them.
+A scenario can have several promises. The `judged_by` phrases of the catalogue say which Then checks which.
 """
 
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Collection, Iterable
+from collections.abc import Callable, Iterable
 from itertools import chain
 from typing import Any
 
 from holdfast.base.catalogue import promises
 from holdfast.base.errors import Refusal, Relapse
-from holdfast.base.paths import system_of
+from holdfast.base.paths import is_user_feature, system_of
 from holdfast.language.own_steps import meaning_of
 from holdfast.profiles.names import GENERAL_FOLDERS
+from holdfast.report.labels import promises_of
 from holdfast.runner.order import injects_faults
 
 _RESUMES = re.compile(r"accepts (writes|messages) again")
 
 
-def promises_of_then_steps(scenario: Any) -> list[str]:
-    """Return, for each Then step, the id of the first promise whose `judged_by` phrases match it.
-
-    The list is empty unless the scenario has several promises, each has a Then, and each Then has a promise.
-    """
-    ids = _separable_promises(set(map(str, scenario.effective_tags))) if _is_general(scenario) else []
-    step_promises: list[str] = []
-    for step in _then_steps(scenario.steps):
-        for promise in ids:
-            if any(phrase in step.name or phrase in meaning_of(step) for phrase in promises()[promise].judged_by):
-                step_promises.append(promise)
-                break
-        else:
-            return []
-    return step_promises if len(ids) > 1 and set(step_promises) == set(ids) else []
-
-
 def assign_steps_to_promises(features: Iterable[Any]) -> None:
-    """Assign each Then step of a scenario with several promises to its promise."""
+    """Record on each Then step which promises it checks, unless it is the same for all steps of its scenario.
+
+    A team's own scenario may use a shipped promise's steps for anything, so it is judged as a whole.
+    """
     for scenario in chain.from_iterable(feature.walk_scenarios() for feature in features):
-        if step_promises := promises_of_then_steps(scenario):
-            for step, promise in zip(_then_steps(scenario.steps), step_promises, strict=True):
-                step.promise = promise
+        ids = tuple(sorted(promises().keys() & set(map(str, scenario.effective_tags))))
+        if len(ids) < 2 or (is_user_feature(scenario.filename) and not _is_general(scenario)):
+            continue
+        steps = _then_steps(scenario.steps)
+        checked = [_promises_checked_by(step, ids) for step in steps]
+        if set(checked) != {ids}:
+            for step, step_promises in zip(steps, checked, strict=True):
+                step.promises = step_promises
+
+
+def _promises_checked_by(step: Any, ids: tuple[str, ...]) -> tuple[str, ...]:
+    """Return the first promise whose `judged_by` matches the step, and those without `judged_by`. Else return all."""
+    texts = f"{step.name}\n{meaning_of(step)}"
+    for promise in ids:
+        if any(phrase in texts for phrase in promises()[promise].judged_by or ()):
+            return tuple(other for other in ids if other == promise or promises()[other].judged_by is None)
+    return ids
 
 
 def reassign_relapse(scenario: Any, step: Any) -> None:
@@ -50,23 +51,23 @@ def reassign_relapse(scenario: Any, step: Any) -> None:
 
     "is healthy again" usually belongs to the promise that no data is lost, which a relapse does not break.
     """
-    if isinstance(step.exception, Relapse) and hasattr(step, "promise"):
+    if isinstance(step.exception, Relapse) and promises_of(step):
         downtime_steps = (other for other in _then_steps(scenario.steps) if _RESUMES.search(other.name))
-        step.promise = next(downtime_steps, step).promise
+        step.promises = next(downtime_steps, step).promises
 
 
 def decide_whether_to_continue(scenario: Any, step: Any, is_harmless: Callable[[Any], bool]) -> None:
     """Decide after a step whether a scenario with a failed Then continues.
 
-    One with a fault, or a general one, runs on up to the next action that `is_harmless` does not accept. Any other
-    scenario is left to behave, which ends it.
+    One with a fault, a general one, or one whose steps check different promises runs on up to the next action that
+    `is_harmless` does not accept. Any other scenario is left to behave, which ends it.
     """
     steps = list(scenario.all_steps)
     position = next((index for index, other in enumerate(steps) if other is step), None)
     if position is None:  # a step that another one has called
         return
     failed_steps = [other for other in steps[: position + 1] if other.status.has_failed()]
-    if not failed_steps or not (injects_faults(scenario) or _is_general(scenario)):
+    if not failed_steps or not (injects_faults(scenario) or _is_general(scenario) or promises_of(failed_steps[0])):
         return
     only_checks_failed = all(
         other.step_type == "then" and not isinstance(other.exception, Refusal | KeyboardInterrupt)
@@ -82,11 +83,6 @@ def decide_whether_to_continue(scenario: Any, step: Any, is_harmless: Callable[[
 def _is_general(scenario: Any) -> bool:
     """Return whether a scenario is in a folder that applies to any system, such as features/postgres."""
     return system_of(str(scenario.filename)) in GENERAL_FOLDERS
-
-
-def _separable_promises(tags: Collection[str]) -> list[str]:
-    """Return the promise ids in these tags that can share a scenario, because `judged_by` identifies their steps."""
-    return sorted(tag for tag in tags if tag in promises() and promises()[tag].judged_by)
 
 
 def _then_steps(steps: Iterable[Any]) -> list[Any]:

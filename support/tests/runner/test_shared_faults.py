@@ -13,6 +13,8 @@ from holdfast.base.explanation import ALSO
 from holdfast.base.feature_files import read
 from holdfast.base.paths import shipped_dir
 from holdfast.report.issues import issues_with_status
+from holdfast.report.labels import promises_of
+from holdfast.report.verdict import parse_result
 from holdfast.runner import shared_faults
 from holdfast.runner.conclusion import read_run_verdict
 from holdfast.runner.order import is_scenario_selected
@@ -88,6 +90,59 @@ def test_no_other_fault_follows_a_failed_step(tmp_path, red, restarted):
     found, diary = run(tmp_path, "later all its servers restart", red=red)
     assert found == {"PG-104": ["failed"]}
     assert ("is restarted" in diary) is restarted
+
+
+def verdicts(file, name, failing):
+    """The status of each promise of a shipped scenario that ends at the first When after the failing step."""
+    feature = read(shipped_dir() / "features" / file)
+    shared_faults.assign_steps_to_promises([feature])
+    scenario = next(scenario for scenario in feature.walk_scenarios() if name in scenario.name)
+    steps, status, has_failed = [], "passed", False
+    for step in scenario.steps:
+        if has_failed and step.step_type == "when":
+            status = "skipped"
+        has_failed = has_failed or failing in step.name
+        parameters = [{"name": "promise", "value": promise} for promise in promises_of(step)]
+        steps.append({"status": "failed" if failing in step.name else status, "parameters": parameters})
+    labels = [{"name": "requirement", "value": tag} for tag in scenario.tags if tag in promises()]
+    parts = parse_result({"name": name, "status": "failed", "steps": steps, "labels": labels}).split_by_promise()
+    return [status for _, status in sorted((promise, part.status) for part in parts for promise in part.promises)]
+
+
+RUSH = ("jewelry-shop/surviving/capacity_on_demand.feature", "In a rush")  # JS-852, JS-853, JS-854
+ENDURANCE = ("svetu/surviving/speed_and_endurance.feature", "under load")  # SV-502, SV-503, SV-507
+SWITCHED_OFF = ("svetu/operating/data_consistency.feature", "is switched off")  # SV-301, SV-402
+
+
+@pytest.mark.parametrize(
+    ("scenario", "failing", "expected"),
+    [
+        (RUSH, "requests fail", ["passed", "passed", "failed"]),
+        (RUSH, "enough pods", ["failed", "failed", "failed"]),
+        (ENDURANCE, "99 %", ["failed", "passed", "failed"]),
+        (SWITCHED_OFF, "everybody is served", ["failed", "broken"]),
+    ],
+    ids=["one promise's step", "a step of all", "a promise of every step", "a promise that was not reached"],
+)
+def test_a_failed_step_of_a_system_breaks_only_the_promises_that_it_checks(scenario, failing, expected):
+    assert verdicts(*scenario, failing) == expected
+
+
+def test_a_teams_own_scenario_is_judged_as_a_whole(tmp_path):
+    file = Path(shutil.copy(shipped_dir() / "features" / RUSH[0], tmp_path))
+    feature = read(file)
+    shared_faults.assign_steps_to_promises([feature])
+    assert not any(promises_of(step) for scenario in feature.walk_scenarios() for step in scenario.steps)
+
+
+def test_every_phrase_of_the_catalogues_is_in_a_step_of_its_promise():
+    unused = {(promise.id, phrase) for promise in promises().values() for phrase in promise.judged_by or ()}
+    features = [read(file) for file in (shipped_dir() / "features").rglob("*.feature")]
+    for feature in features:
+        for scenario in feature.walk_scenarios():
+            text = "\n".join(step.name for step in scenario.steps)
+            unused = {(id_, phrase) for id_, phrase in unused if id_ not in scenario.tags or phrase not in text}
+    assert unused == set()
 
 
 def chosen(*arguments):
