@@ -6,6 +6,7 @@ import json
 import os
 import shutil
 import subprocess
+import sys
 import time
 from dataclasses import dataclass
 from pathlib import Path
@@ -18,6 +19,8 @@ from support.tests.docker_host.user import User
 
 # What a user behind a company's mirrors has too: certificates and the names of the mirrors.
 _KEPT_VARIABLES = ("CERT", "CA_BUNDLE", "INDEX", "REGISTRY", "GOPROXY", "LANG")
+# The README asks for a newer Python than Debian's, so the user gets the one that runs the tests.
+_PYTHON_FOLDER = Path(sys.executable).resolve().parent
 
 
 @dataclass(frozen=True)
@@ -44,7 +47,8 @@ class Laptop:
         """Run a Bash script in the clone. Once the README's command has run, `holdfast` is on the PATH."""
         settings = {
             "HOME": str(self.home),
-            "PATH": f"{self.user.environment['PATH']}:{self.clone}/.venv/bin",
+            "PATH": f"{self.user.environment['PATH']}:{self.clone}/.venv/bin:{_PYTHON_FOLDER}",
+            "UV_PYTHON_DOWNLOADS": "never",
             "HOLDFAST_NODE_IMAGE": NODE_IMAGE,
             "HOLDFAST_POD_SUBNET": layout.POD_SUBNET,
             "HOLDFAST_SERVICE_SUBNET": layout.SERVICE_SUBNET,
