@@ -18,7 +18,8 @@
 #   refusal   the negative case: what must be rejected or must not count as a pass; if the promise is itself about
 #             rejecting something, what must still work
 #   harm      none | disruptive (runs alone, and is reverted) | destructive (data is lost if the promise is broken)
-#   judged_by the Then steps that check it, if a scenario tests several promises; see postgres.yaml
+#   judged_by if a scenario tests several promises: phrases from Then steps that check only the promises that list them.
+#             Any other step checks them all.
 
 requirements:
 
@@ -348,7 +349,6 @@ requirements:
   limit: 120 s in all
   limit_in_words: The whole scenario takes at most 120 s.
   refusal: a cluster that is not available cannot be chosen
-  judged_by: [answered by the right model]
   harm: none
 - id: BS-303
   capability: Questions and usage
@@ -362,7 +362,6 @@ requirements:
   limit: 5 s
   limit_in_words: A revoked or expired key is rejected everywhere within 5 s.
   refusal: another key of the same project still works
-  judged_by: []
   harm: none
 - id: BS-307
   capability: Questions and usage
@@ -388,7 +387,6 @@ requirements:
   limit: shown after 15 s
   limit_in_words: The usage shows every question within 15 s.
   refusal: a request that the gateway rejected is not recorded
-  judged_by: [the usage shows]
   harm: none
 
 # ------------------------------------------------------------------ Services working together

@@ -12,7 +12,8 @@
 #   refusal   the negative case: what must be rejected or must not count as a pass; if the promise is itself about
 #             rejecting something, what must still work
 #   harm      none | disruptive (runs alone, and is reverted) | destructive (data is lost if the promise is broken)
-#   judged_by the Then steps that check it, if a scenario tests several promises; see postgres.yaml
+#   judged_by if a scenario tests several promises: phrases from Then steps that check only the promises that list them.
+#             Any other step checks them all.
 
 requirements:
 
@@ -86,7 +87,6 @@ requirements:
   limit: 2 s
   limit_in_words: Each response takes at most 2 s.
   refusal: if both are unavailable, the page returns an error
-  judged_by: []
   harm: disruptive
 - id: HD-161
   capability: Product pages
@@ -284,7 +284,6 @@ requirements:
   limit: 2 calls for each request and service
   limit_in_words: Each request causes at most 2 calls to each service.
   refusal: calls that fail with an unknown product, insufficient stock or a timeout are never retried
-  judged_by: [was called once]
   harm: disruptive
 
 # ------------------------------------------------------------------ Circuit breaker

@@ -18,7 +18,8 @@
 #   refusal   the negative case: what must be rejected or must not count as a pass; if the promise is itself about
 #             rejecting something, what must still work
 #   harm      none | disruptive (something is stopped or reconfigured, and then restored)
-#   judged_by the Then steps that check it, if a scenario tests several promises; see postgres.yaml
+#   judged_by if a scenario tests several promises: phrases from Then steps that check only the promises that list them.
+#             Any other step checks them all.
 
 requirements:
 
@@ -67,7 +68,6 @@ requirements:
   limit: accepted within 2 s, running and answering within 10 s
   limit_in_words: The order is accepted within 2 s. The workload runs and responds within 10 s.
   refusal: the same order without a certificate is not accepted
-  judged_by: []
   harm: none
 - id: PC-112
   capability: Ordering workloads
@@ -82,7 +82,6 @@ requirements:
   limit: no difference
   limit_in_words: The workload has exactly the settings that were ordered.
   refusal: the container has no variable, port, volume or privilege that was not ordered
-  judged_by: [the settings that were ordered]
   harm: none
 - id: PC-117
   capability: Ordering workloads
@@ -121,7 +120,7 @@ requirements:
   limit: running within 60 s
   limit_in_words: The workload runs within 60 s.
   refusal: Running is shown only when all services run
-  judged_by: []
+  judged_by: [the status showed]
   harm: none
 
 # ------------------------------------------------------------------ Status and output
@@ -151,7 +150,6 @@ requirements:
   limit: accepted within 2 s, none after more than 5 s; 0 time-outs
   limit_in_words: Each order is accepted within 2 s, and no request times out.
   refusal: an order for a server that is down is queued or rejected with the reason, never accepted and forgotten
-  judged_by: []
   harm: none
 - id: PC-404
   capability: Status and output
@@ -180,7 +178,6 @@ requirements:
   limit: refused within 2 s
   limit_in_words: The request is rejected within 2 s.
   refusal: a client with a valid certificate is still served
-  judged_by: []
   harm: none
 - id: PC-202
   capability: Trusted connections
@@ -208,7 +205,6 @@ requirements:
   limit: refused within 2 s
   limit_in_words: The request is rejected within 2 s.
   refusal: the same order through the gateway is accepted
-  judged_by: []
   harm: none
 - id: PC-205
   capability: Trusted connections
@@ -223,7 +219,6 @@ requirements:
   limit: refused within 1 s
   limit_in_words: The request is rejected within 1 s.
   refusal: a server cannot impersonate another; a correctly signed message is accepted
-  judged_by: []
   harm: none
 - id: PC-206
   capability: Trusted connections
@@ -262,7 +257,6 @@ requirements:
   limit: refused within 2 s
   limit_in_words: The request is rejected within 2 s.
   refusal: a valid sign-in still works
-  judged_by: []
   harm: none
 
 # ------------------------------------------------------------------ Scheduler discovery
@@ -347,7 +341,7 @@ requirements:
   limit: 13 s (monitor interval + repair interval + 10 s)
   limit_in_words: The workload runs again within 13 s.
   refusal: the container engine's restart policy is off, so only the platform can have made the repair
-  judged_by: [has repaired, has answered again]
+  judged_by: [has repaired, has answered again, shows a successful repair]
   harm: none
 - id: PC-503
   capability: Self-healing
@@ -548,7 +542,6 @@ requirements:
   limit_in_words: More than 10 workloads start each minute, and more than 95 % of each kind run.
   refusal: >-
     a kind that the platform does not know is rejected at once; slow repositories do not hold up single containers
-  judged_by: []
   harm: none
 - id: PC-703
   capability: Speed under load
@@ -592,7 +585,7 @@ requirements:
   limit: line within 2 s; 0 secrets
   limit_in_words: Each rejection is logged within 2 s. No secret is found in the logs.
   refusal: a planted value is found in its container and in no log, which proves that the search works
-  judged_by: [is counted and logged, is logged]
+  judged_by: [each refusal is logged]
   harm: none
 - id: PC-801
   capability: Monitoring and logs

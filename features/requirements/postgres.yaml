@@ -7,8 +7,8 @@
 #   limit_in_words  optional: the limit in plain sentences, for the manual. `limit` never changes its words, because
 #             results.json exports it. Change both together.
 #   harm      none | disruptive (runs alone, and is reverted) | destructive (data is lost if the promise is broken)
-#   judged_by if a scenario tests several promises: phrases from the Then steps that check this one; the lowest id wins.
-#             A step that no phrase matches checks them all, and a promise without this key is checked by every step.
+#   judged_by if a scenario tests several promises: phrases from the Then steps that check this one. A step that matches
+#             several promises checks only the one with the lowest id, and a step that matches none checks them all.
 
 requirements:
 

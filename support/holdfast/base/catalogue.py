@@ -33,8 +33,8 @@ class Promise:
     limit: str = ""
     system: str = ""  # the folder with its features, which is also the name of the catalogue file
     tests: str = ""  # holdfast's own tests that cover it, if no feature does
-    # If one scenario tests several promises: phrases from the Then steps that check this one. None means every step.
-    judged_by: Sequence[str] | None = None
+    # If one scenario tests several promises: phrases from the Then steps that check this one.
+    judged_by: Sequence[str] = ()
     untested: str = ""  # what `tests` do not cover
     limit_in_words: str = ""  # for people; the words of `limit` never change, because results.json exports it
 
@@ -66,7 +66,7 @@ def promises(folder: Path | None = None) -> Mapping[str, Promise]:
     for system, body in _load_catalogues(folder):
         for entry in body["requirements"]:
             texts = {key: entry[key] for key in _PROMISE_TEXT_KEYS if key in entry}
-            judged_by = tuple(entry["judged_by"]) if "judged_by" in entry else None
+            judged_by = tuple(entry.get("judged_by", ()))
             texts["untested"] = str(entry.get("untested", ""))
             by_id[entry["id"]] = Promise(**texts, system=system, judged_by=judged_by)
     return by_id

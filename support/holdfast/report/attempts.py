@@ -12,7 +12,7 @@ from allure_commons.utils import md5
 
 from holdfast.base.explanation import BEFORE, Detail, Explanation
 from holdfast.report.stored_explanation import explanation_in
-from holdfast.report.verdict import RED, read_raw_results
+from holdfast.report.verdict import RED, parse_result, read_raw_results
 
 CONFIG_DIGEST_LABEL = "circumstances"  # the result label that holds the digest from `config_digest_of`
 SETTINGS_LABEL = "settings"  # the result label that records the settings that a suggested fix would change
@@ -30,18 +30,12 @@ def config_digest_of(scenario: Any, platform_config: str) -> str:
     return str(md5(platform_config, *((step.name, step.text) for step in scenario.all_steps), tables))
 
 
-def explain_flaky_pass(earlier: Mapping[str, Any] | None, config_digest: str) -> Explanation | str:
-    """Return the message for a flaky scenario, which passes now although its `earlier` attempt failed.
+def has_config_digest(earlier: Mapping[str, Any] | None, config_digest: str) -> bool:
+    """Return whether there is an `earlier` attempt with the same steps and platform.
 
-    Return "" if there is no such attempt, or if `config_digest` shows that the steps or the platform have changed
-    since. An attempt that ended before its digest was recorded does not count.
+    An attempt that ended before its digest was recorded does not count.
     """
-    if earlier is None:
-        return ""
-    for label in earlier["labels"]:
-        if label["name"] == CONFIG_DIGEST_LABEL and label.get("value") == config_digest:
-            return unstable_message(earlier)
-    return ""
+    return earlier is not None and {"name": CONFIG_DIGEST_LABEL, "value": config_digest} in earlier["labels"]
 
 
 def unstable_message(earlier: Mapping[str, Any]) -> Explanation:
@@ -50,3 +44,16 @@ def unstable_message(earlier: Mapping[str, Any]) -> Explanation:
     # If that attempt was itself unstable, it names the original failure.
     failures = explanation.texts(BEFORE) or [explanation.headline]
     return Explanation(_UNSTABLE, details=[Detail(BEFORE, failures[0])])
+
+
+def promises_passing_now(earlier: Mapping[str, Any], current: Mapping[str, Any]) -> list[str]:
+    """Return the promises that pass in the current attempt of a scenario, but did not in the earlier one."""
+    return sorted(_promises_with_status(earlier, *RED) & _promises_with_status(current, "passed"))
+
+
+def _promises_with_status(raw_result: Mapping[str, Any], *statuses: str) -> set[str]:
+    promises: set[str] = set()
+    for part in parse_result(raw_result).split_by_promise():
+        if part.status in statuses:
+            promises.update(part.promises)
+    return promises

@@ -15,7 +15,7 @@ from typing import Any
 import allure_commons
 from allure_behave.listener import AllureListener
 from allure_commons.logger import AllureFileLogger
-from allure_commons.model2 import Label, Parameter, StatusDetails, TestResult
+from allure_commons.model2 import Label, Parameter, StatusDetails, TestResult, TestStepResult
 from allure_commons.types import AttachmentType
 from allure_commons.utils import md5, now, uuid4
 from attr import asdict
@@ -66,7 +66,8 @@ lazy from holdfast.report.attempts import (
     CONFIG_DIGEST_LABEL,
     SETTINGS_LABEL,
     config_digest_of,
-    explain_flaky_pass,
+    has_config_digest,
+    promises_passing_now,
     read_failed_results,
     unstable_message,
 )
@@ -131,6 +132,7 @@ class HoldfastListener(AllureListener):  # type: ignore[misc]
         self._description_fragments: list[str] = []  # HTML to append to the running scenario's description
         self._scenario: Any = None  # the running scenario
         self._config_digest = ""  # of its steps and the platform; empty until it is computed
+        self._unresolved_failure: Mapping[str, Any] | None = None  # an earlier attempt that makes a pass flaky
         self._hook_failures_before = 0  # behave's count when the current attempt began
         self._failed_attempts: dict[str, Mapping[str, Any]] = {}  # results of this process, by history id
 
@@ -171,7 +173,7 @@ class HoldfastListener(AllureListener):  # type: ignore[misc]
         self.meanwhile.clear()
         self.known_defects.clear()
         self.outages.clear()
-        self._scenario, self._config_digest = scenario, ""
+        self._scenario, self._config_digest, self._unresolved_failure = scenario, "", None
         # A scenario that was deselected by tag, name or line number gets no result.
         self._was_selected = self._is_selected(scenario)
         self.current_scenario_uuid = uuid4()
@@ -204,8 +206,10 @@ class HoldfastListener(AllureListener):  # type: ignore[misc]
         history_id = history_id_of(self._scenario)
         if history_id in self._failed_attempts and {"disruptive", "destructive"} & self._scenario.effective_tags:
             # A retry must not hide that a failover loses data every other time.
-            return unstable_message(self._failed_attempts[history_id])
-        return explain_flaky_pass(self._earlier_failures.get(history_id), self._config_digest)
+            self._unresolved_failure = self._failed_attempts[history_id]
+        elif has_config_digest(self._earlier_failures.get(history_id), self._config_digest):
+            self._unresolved_failure = self._earlier_failures[history_id]
+        return unstable_message(self._unresolved_failure) if self._unresolved_failure else ""
 
     def settings_at_last_failure(self, scenario: Any) -> str | None:
         """Return the settings that were recorded when this scenario last failed, or None if there are none."""
@@ -232,6 +236,7 @@ class HoldfastListener(AllureListener):  # type: ignore[misc]
             self.outages = [outage_console_line(outage) for outage in fault_outages_of(document, folder)]
             self.outages += [restore.line for restore in restores_of(document, folder)]
             if outcome.status in RED:
+                self._mark_unstable_promises(result)
                 self._attach_full_message(scenario.exception if scenario.hook_failed else None)
                 self._attach_output(scenario)
                 if advice:
@@ -315,6 +320,14 @@ class HoldfastListener(AllureListener):  # type: ignore[misc]
         if red_steps:  # Allure shows an error only once if step and scenario have the same
             decisive = min(red_steps, key=lambda step: step.status != FAILED)  # the step that decided the outcome
             decisive.statusDetails = result.statusDetails
+
+    def _mark_unstable_promises(self, result: TestResult) -> None:
+        """Add an inconclusive step for the promises of a failed scenario that pass only on this retry."""
+        if self._unresolved_failure and (ids := promises_passing_now(self._unresolved_failure, _to_dict(result))):
+            parameters = [Parameter(name=PROMISE_PARAMETER, value=promise) for promise in ids]
+            step = TestStepResult(name="Compare with the earlier attempt", status=BROKEN, parameters=parameters)
+            step.statusDetails = status_details(unstable_message(self._unresolved_failure), "")
+            result.steps.append(step)
 
     def _mark_flaky(self, result: Any) -> None:
         """Mark a result that passed only on a retry as flaky, and add a caveat with the earlier failure."""

@@ -29,7 +29,7 @@ from holdfast.report.subjects import ReportTarget, name_targets
 
 State = Literal["kept", "kept in part", "broken", "not known", "not checked"]
 NOT_RUN = "was not run"
-NOT_REACHED = "The scenario ended at another promise's failure, before this one was fully checked"
+NOT_REACHED = "This promise was not fully checked, because an earlier step failed. Fix that, and run it again."
 RED = ("failed", "broken")  # Allure's statuses for a broken promise and for an inconclusive result
 STATUS_LABELS = {"passed": "passed", "failed": "failed", "broken": "inconclusive", "skipped": "skipped"}
 # The phrases that complete "1 promise ...", in the order in which a summary lists them.
@@ -566,7 +566,7 @@ def _outcomes_by_promise(steps: Sequence[Mapping[str, Any]]) -> dict[str, tuple[
     """Return the status and message of each promise that a scenario's steps check separately, by promise id.
 
     The result is empty unless a step failed or was inconclusive. A promise whose steps were not all reached is
-    inconclusive if only other promises' steps have failed. Otherwise it is left out, and shares the scenario's status.
+    inconclusive if only other promises' steps have failed. Otherwise it has no entry, and gets the scenario's status.
     """
     if not any(step.get("status") in RED for step in steps):
         return {}

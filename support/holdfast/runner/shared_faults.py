@@ -22,7 +22,7 @@ _RESUMES = re.compile(r"accepts (writes|messages) again")
 
 
 def assign_steps_to_promises(features: Iterable[Any]) -> None:
-    """Record on each Then step which promises it checks, unless it is the same for all steps of its scenario.
+    """Record on each Then step which promises it checks, unless every step of its scenario checks every promise.
 
     A team's own scenario may use a shipped promise's steps for anything, so it is judged as a whole.
     """
@@ -31,19 +31,17 @@ def assign_steps_to_promises(features: Iterable[Any]) -> None:
         if len(ids) < 2 or (is_user_feature(scenario.filename) and not _is_general(scenario)):
             continue
         steps = _then_steps(scenario.steps)
-        checked = [_promises_checked_by(step, ids) for step in steps]
+        checked = [_promises_checked_by(step, ids, only_first=_is_general(scenario)) for step in steps]
         if set(checked) != {ids}:
             for step, step_promises in zip(steps, checked, strict=True):
                 step.promises = step_promises
 
 
-def _promises_checked_by(step: Any, ids: tuple[str, ...]) -> tuple[str, ...]:
-    """Return the first promise whose `judged_by` matches the step, and those without `judged_by`. Else return all."""
-    texts = f"{step.name}\n{meaning_of(step)}"
-    for promise in ids:
-        if any(phrase in texts for phrase in promises()[promise].judged_by or ()):
-            return tuple(other for other in ids if other == promise or promises()[other].judged_by is None)
-    return ids
+def _promises_checked_by(step: Any, ids: tuple[str, ...], *, only_first: bool) -> tuple[str, ...]:
+    """Return the promises whose `judged_by` phrases match the step. If none does, return all of them."""
+    text = f"{step.name}\n{meaning_of(step)}"
+    matching = tuple(promise for promise in ids if any(phrase in text for phrase in promises()[promise].judged_by))
+    return (matching[:1] if only_first else matching) or ids
 
 
 def reassign_relapse(scenario: Any, step: Any) -> None:

@@ -30,6 +30,18 @@ def after_step(context, step):
     shared_faults.reassign_relapse(context.scenario, step)
     shared_faults.decide_whether_to_continue(context.scenario, step, is_harmless=lambda _: False)
 """
+RETRY = f"""
+import os
+from behave.contrib.scenario_autoretry import patch_scenario_with_autoretry
+from holdfast.report.formatter import flaky_pass_message
+def before_feature(context, feature):
+    for scenario in feature.walk_scenarios():
+        patch_scenario_with_autoretry(scenario, max_attempts=2)
+def before_scenario(context, scenario):
+    flaky_pass_message(str)
+def after_scenario(context, scenario):
+    os.environ["RED"] = "{ACCEPTS}"
+"""
 STEPS = """
 import os
 from behave import step, use_step_matcher
@@ -47,11 +59,11 @@ def any_step(context, sentence):
 """
 
 
-def run(folder: Path, name: str, red: str = "-", unknown: str = "-", relapse: str = "-"):
+def run(folder: Path, name: str, red: str = "-", unknown: str = "-", relapse: str = "-", hooks: str = ""):
     (folder / "features/postgres").mkdir(parents=True)
     (folder / "steps").mkdir()
     shutil.copy(FILE, folder / "features/postgres")
-    (folder / "environment.py").write_text(ENVIRONMENT)
+    (folder / "environment.py").write_text(ENVIRONMENT + hooks)
     (folder / "steps/steps.py").write_text(STEPS)
     words = [sys.executable, "-m", "behave", "--runner=holdfast.runner.runner:HoldfastRunner", *FORMATS]
     variables = {**os.environ, "HOLDFAST_RUN_DIR": str(folder), "RED": red, "UNKNOWN": unknown, "RELAPSE": relapse}
@@ -74,6 +86,15 @@ def test_a_failed_then_neither_hides_nor_fails_the_other_promises(tmp_path):
     (broken,), (unknown,) = issues_with_status(verdict, "failed"), issues_with_status(verdict, "broken")
     assert (KEPT in broken.headline, broken.results[0].promises) == (True, ["PG-104"])
     assert (ACCEPTS in unknown.headline, unknown.results[0].promises) == (True, ["PG-103"])
+
+
+@pytest.mark.process
+def test_a_retry_that_breaks_another_promise_does_not_keep_the_first(tmp_path):
+    run(tmp_path, "never two primaries", red=KEPT, hooks=RETRY)
+    verdict = read_run_verdict(tmp_path / "results")
+    assert verdict.for_promise("PG-103").state == "broken"
+    assert verdict.for_promise("PG-104").why.startswith("Unstable")
+    assert [result.status for result in verdict.for_promise("PG-105").results] == ["passed"]
 
 
 @pytest.mark.process
