@@ -44,7 +44,7 @@ def size_is_corrected(context: Context, limit: Duration) -> None:
 def application_has_grown(context: Context, limit: Duration) -> None:
     """The workload scales up as far as the load needs, within its maximum, and the new pods receive traffic."""
     growth = load_peak.evaluate_scale_up(context.world)
-    expect(growth, load_peak.scaled_up_within(limit), "The application did not scale up with the load")
+    expect(growth, load_peak.scaled_up_within(limit), "The application did not keep up with the load")
 
 
 @then("the extra pods are stopped within {limit:Duration} after the rush")

@@ -11,6 +11,7 @@ from pathlib import Path
 from holdfast.base.files import write_atomically
 from holdfast.base.paths import state_dir
 from holdfast_lab import freshness
+from holdfast_lab.cluster_settings import CONTROL_PLANE_CPU_SHARES, WORKER_CPU_SHARES
 from holdfast_lab.docker.client import docker
 from holdfast_lab.docker.tools import CLUSTER, NODE_IMAGE_VARIABLE, ClusterTool
 
@@ -99,6 +100,12 @@ class DockerEngine:
         order = NodeRecord.read(self.platform).by_address
         if stopped:
             docker("start", *sorted(stopped, key=lambda name: order.index(name) if name in order else len(order)))
+
+    def set_cpu_shares(self) -> None:
+        """Give the control plane node more of the CPUs than a worker when they are busy."""
+        for name in self.names():
+            shares = CONTROL_PLANE_CPU_SHARES if name == self.cluster_tool.control_plane_node else WORKER_CPU_SHARES
+            docker("update", f"--cpu-shares={shares}", name, check=False)  # a rootless daemon may not control the CPUs
 
     def pause(self, name: str) -> None:
         docker("pause", name)

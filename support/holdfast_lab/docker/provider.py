@@ -150,7 +150,9 @@ class DockerProvider:
             self.kubeconfig.write_text(credentials)
         programs.get_kubectl(self, self.cluster_tool.control_plane_node, daemon.architecture, self.steps)
         record, names = NodeRecord.read(self.name), self.engine.names()
-        if not record.is_configured:  # polled, because k3s may not have created its DNS Deployment yet
+        if not record.is_configured:
+            self.engine.set_cpu_shares()
+            # Polled, because k3s may not have created its DNS Deployment yet.
             _poll_nodes(lambda: addons.configure_new_cluster(self, names), anything(), "The cluster was not set up")
         replace(record, by_address=self.engine.names_by_address(), is_configured=True).save(self.name)
 

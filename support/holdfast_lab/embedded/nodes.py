@@ -13,6 +13,7 @@ from pathlib import Path
 
 from holdfast.base.locks import exclusive_lock
 from holdfast.programs.commands import run
+from holdfast_lab.cluster_settings import CONTROL_PLANE_CPU_SHARES, WORKER_CPU_SHARES
 from holdfast_lab.embedded import host, network
 from holdfast_lab.embedded.layout import HERE, RUN_DIR, EmbeddedNode
 from holdfast_lab.embedded.podman import Container, Podman
@@ -31,9 +32,6 @@ DISKS = {
 # (1024) and v2 (100).
 NODES_CGROUP = "holdfast"
 CPU_WEIGHTS = {f"cpu/{NODES_CGROUP}/cpu.shares": 20 * 1024, f"{NODES_CGROUP}/cpu.weight": 20 * 100}
-# CPU shares among the nodes. The control plane node does twice the work of another (measured over a whole run): with
-# equal shares its pods were starved under load, and failed requests.
-_SHARES, _CONTROL_PLANE_SHARES = 1024, 2048
 # Files of node/ that a node reads while it starts.
 NODE_FILES = ("init.sh", "cni.conflist", "containerd.toml", "resolv.conf", "closed.nft", "volume.sh", "audit.yaml")
 
@@ -100,7 +98,7 @@ class NodeContainers:
         return [
             "run", "--detach", "--name", node.name, "--hostname", node.name,
             "--privileged", "--cgroupns=private", "--cgroup-parent", f"/{NODES_CGROUP}",
-            "--cpu-shares", str(_CONTROL_PLANE_SHARES if node.number == 1 else _SHARES),
+            "--cpu-shares", str(CONTROL_PLANE_CPU_SHARES if node.number == 1 else WORKER_CPU_SHARES),
             "--network", "none", "--pids-limit", "-1",
             "--tmpfs", "/run:exec,size=512m", "--tmpfs", "/tmp:exec,size=512m", *mounts,  # noqa: S108
             "--rootfs", f"{self.root}:O", *init,

@@ -54,6 +54,11 @@ def test_the_chosen_subnets_are_used_and_the_network_plugin_has_no_limit(laptop)
     assert "limits" not in kindnet["spec"]["template"]["spec"]["containers"][0]["resources"]
 
 
+def test_the_control_plane_node_has_twice_the_cpu_shares_of_a_worker(laptop):
+    shares = laptop.succeed(f"docker inspect --format {{{{.HostConfig.CpuShares}}}} {NODES}")
+    assert shares.split() == ["6144", "3072", "3072"]
+
+
 def test_the_volume_provisioner_has_a_higher_rate_limit(laptop):
     (provisioner,) = laptop.objects("pods -n local-path-storage -l app=local-path-provisioner")
     assert "--kube-client-qps=50" in provisioner["spec"]["containers"][0]["args"]
