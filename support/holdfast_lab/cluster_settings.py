@@ -6,7 +6,7 @@ from typing import Any
 
 MEMORY_GIB = 5  # an idle cluster with the largest example uses about 4
 # The control plane node does twice the work of another: with equal shares, its pods starve under load.
-# Fewer shares would give a node less than the default weight, as older versions of runc convert them for cgroup v2.
+# The values are high because older versions of runc turn 1024 shares into a cgroup v2 weight of 39; the default is 100.
 WORKER_CPU_SHARES, CONTROL_PLANE_CPU_SHARES = 3072, 6144
 # Seconds without a heartbeat before a node is NotReady (default: 50). Measured: the status changes after 21 s.
 NOT_READY_AFTER_S = 16

@@ -106,6 +106,12 @@ def flaky_pass_message(describe_platform: Callable[[], str]) -> Explanation | st
     return _active.listener.flaky_pass_message(describe_platform()) if _active is not None else ""
 
 
+def resolve_earlier_failure() -> None:
+    """Let the running scenario's promises pass although they failed in an earlier attempt."""
+    if _active is not None:
+        _active.listener.resolve_earlier_failure()
+
+
 def settings_at_last_failure(scenario: Any) -> str | None:
     """Return the settings that were recorded when this scenario last failed in this run's results folder, if any."""
     return _active.listener.settings_at_last_failure(scenario) if _active is not None else None

@@ -211,6 +211,10 @@ class HoldfastListener(AllureListener):  # type: ignore[misc]
             self._unresolved_failure = self._earlier_failures[history_id]
         return unstable_message(self._unresolved_failure) if self._unresolved_failure else ""
 
+    def resolve_earlier_failure(self) -> None:
+        """Let the running scenario's promises pass although they failed in an earlier attempt."""
+        self._unresolved_failure = None
+
     def settings_at_last_failure(self, scenario: Any) -> str | None:
         """Return the settings that were recorded when this scenario last failed, or None if there are none."""
         history_id = history_id_of(scenario)

@@ -15,7 +15,7 @@ from holdfast.base.interrupts import is_stopping
 from holdfast.base.paths import is_user_feature
 from holdfast.facts.attach import attach_text
 from holdfast.findings.commands import holdfast_test
-from holdfast.report.formatter import settings_at_last_failure
+from holdfast.report.formatter import resolve_earlier_failure, settings_at_last_failure
 from holdfast.report.labels import promises_of
 from holdfast.report.scenario_ids import bare_name_of
 from holdfast.runner.feature_targets import target_of_feature
@@ -44,6 +44,7 @@ def accept_pass_if_fixed(world: World, scenario: Any) -> None:
         with _errors_as_attachment():
             if Assessment(world).settings_fingerprint() != earlier_settings:
                 world.contradiction = ""
+                resolve_earlier_failure()
 
 
 @contextlib.contextmanager

@@ -95,7 +95,7 @@ def test_ulimits_never_exceed_the_hosts(monkeypatch: pytest.MonkeyPatch) -> None
 def test_the_nodes_share_the_hosts_resources(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("os.cpu_count", lambda: 2)
     monkeypatch.setattr(host, "memory_gib", lambda: 24.0)
-    memory = "16384Mi"  # 8 of the 24 GiB for each machine; of twice 2000m 1260m, 100m for Traefik, 220m for the first
+    memory = "16384Mi"  # each node gets 8 of the 24 GiB, and 1526m; the first gets 220m more
     assert kubeadm.kubelet_settings(3)["systemReserved"] == {"cpu": "474m", "memory": memory}
     assert kubeadm.kubelet_patch(3) == {"systemReserved": {"cpu": "254m", "memory": memory}}
     assert kubeadm.kubelet_patch(1)["systemReserved"]["cpu"] == "0m"

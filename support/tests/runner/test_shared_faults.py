@@ -98,6 +98,15 @@ def test_a_retry_that_breaks_another_promise_does_not_keep_the_first(tmp_path):
 
 
 @pytest.mark.process
+def test_a_retry_keeps_a_promise_whose_settings_were_fixed_in_between(tmp_path):
+    hooks = RETRY.replace("import flaky", "import resolve_earlier_failure, flaky")
+    run(tmp_path, "never two primaries", red=KEPT, hooks=hooks.replace("(str)", "(str); resolve_earlier_failure()"))
+    assert [result.status for result in read_run_verdict(tmp_path / "results").for_promise("PG-104").results] == [
+        "passed"
+    ]
+
+
+@pytest.mark.process
 def test_writes_that_fail_again_break_the_promise_that_they_resume(tmp_path):
     statuses, _ = run(tmp_path, "primary database is killed without warning", relapse=WHOLE)
     assert statuses == {"PG-102": ["failed"], "PG-104": ["passed"]}
